@@ -56,7 +56,7 @@ pub struct View {
 
 /// One step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Change {
+pub enum MembershipStep {
     /// Ends a change of voters that was interrupted half-way: these are to vote.
     Finish(BTreeSet<NodeId>),
     Promote(BTreeSet<NodeId>),
@@ -64,7 +64,7 @@ pub enum Change {
 }
 
 /// The next step, if one is due.
-pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option<Change> {
+pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option<MembershipStep> {
     if !view.is_settled {
         return None;
     }
@@ -75,12 +75,12 @@ pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option
     };
     if interrupted {
         let is_left = planted::is("joint-change-left-half-way");
-        return (!is_left).then(|| Change::Finish(voters.clone()));
+        return (!is_left).then(|| MembershipStep::Finish(voters.clone()));
     }
     let wanted = voters_wanted(voters.union(&view.learners).count());
     if voters.len() > wanted {
         let demoted = least_useful(view, voters, dead_after, voters.len() - wanted);
-        return (!demoted.is_empty()).then_some(Change::Demote(demoted));
+        return (!demoted.is_empty()).then_some(MembershipStep::Demote(demoted));
     }
     let dead = voters
         .iter()
@@ -107,7 +107,7 @@ pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option
     if grown <= wanted && grown.is_multiple_of(2) {
         promoted.pop_last();
     }
-    (!promoted.is_empty()).then_some(Change::Promote(promoted))
+    (!promoted.is_empty()).then_some(MembershipStep::Promote(promoted))
 }
 
 /// The voters to do without: the dead first, then the closed, then those that came last. Never the
@@ -228,16 +228,16 @@ mod tests {
         dead(view, nodes)
     }
 
-    fn check(view: View, expected: Option<Change>) {
+    fn check(view: View, expected: Option<MembershipStep>) {
         assert_eq!(decide(&view, STABLE, DEAD), expected, "{view:?}");
     }
 
-    fn promote(nodes: &[NodeId]) -> Option<Change> {
-        Some(Change::Promote(set(nodes)))
+    fn promote(nodes: &[NodeId]) -> Option<MembershipStep> {
+        Some(MembershipStep::Promote(set(nodes)))
     }
 
-    fn demote(nodes: &[NodeId]) -> Option<Change> {
-        Some(Change::Demote(set(nodes)))
+    fn demote(nodes: &[NodeId]) -> Option<MembershipStep> {
+        Some(MembershipStep::Demote(set(nodes)))
     }
 
     #[test]
@@ -317,7 +317,7 @@ mod tests {
     fn an_interrupted_change_is_finished_once_it_is_committed() {
         let mut view = group(&[1, 2, 3], &[]);
         view.voters = vec![set(&[1]), set(&[1, 2, 3])];
-        check(view.clone(), Some(Change::Finish(set(&[1, 2, 3]))));
+        check(view.clone(), Some(MembershipStep::Finish(set(&[1, 2, 3]))));
         view.is_settled = false;
         check(view, None);
     }

@@ -10,7 +10,7 @@ use openraft::{ChangeMembers, Instant, ServerState};
 use providers::{SharedClock, timeout};
 use tokio::sync::watch;
 
-use crate::autopilot::{CAUGHT_UP_ENTRIES_MAX, Change, Contact, Tracker, View, decide};
+use crate::autopilot::{CAUGHT_UP_ENTRIES_MAX, Contact, MembershipStep, Tracker, View, decide};
 use crate::node::{RaftNode, change_error};
 use crate::types::Types;
 use crate::{NodeId, Timing};
@@ -98,12 +98,12 @@ impl Autopilot {
         }
     }
 
-    async fn carry_out(&self, change: Change) {
+    async fn carry_out(&self, change: MembershipStep) {
         tracing::info!("the voters change: {change:?}");
         let members = match change {
-            Change::Finish(voters) => ChangeMembers::ReplaceAllVoters(voters),
-            Change::Promote(nodes) => ChangeMembers::AddVoterIds(nodes),
-            Change::Demote(nodes) => ChangeMembers::RemoveVoters(nodes),
+            MembershipStep::Finish(voters) => ChangeMembers::ReplaceAllVoters(voters),
+            MembershipStep::Promote(nodes) => ChangeMembers::AddVoterIds(nodes),
+            MembershipStep::Demote(nodes) => ChangeMembers::RemoveVoters(nodes),
         };
         // A demoted lane stays in the group. Without a quorum the change waits; whoever leads then
         // looks at it again.

@@ -19,7 +19,7 @@ use storage::{DamageMet, RaftLogDb, RaftWrite, Room, SetAside, StorageError};
 use tokio::sync::oneshot;
 
 use crate::codec::{decode, encode};
-use crate::types::{Entry, LogId, Types, Vote};
+use crate::types::{LogEntry, LogId, Types, Vote};
 
 /// Durable entries beyond this many bytes are not kept in memory.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -54,14 +54,14 @@ struct Log {
 /// The newest entries: an unbroken tail of the log, each with its encoded size.
 #[derive(Default)]
 struct Recent {
-    entries: BTreeMap<u64, (Entry, usize)>,
+    entries: BTreeMap<u64, (LogEntry, usize)>,
     bytes: usize,
     /// Entries up to this one are durable.
     durable: Option<u64>,
 }
 
 impl Recent {
-    fn push(&mut self, entry: Entry, bytes: usize) {
+    fn push(&mut self, entry: LogEntry, bytes: usize) {
         self.bytes += bytes;
         self.entries.insert(entry.log_id.index(), (entry, bytes));
     }
@@ -69,7 +69,7 @@ impl Recent {
     /// Notes that everything up to `last` is durable, and forgets the oldest that exceed the cache.
     fn set_durable(&mut self, last: &LogId) {
         // An entry that was replaced since says nothing about the one in its place.
-        let is_same = |(entry, _): &(Entry, usize)| entry.log_id == *last;
+        let is_same = |(entry, _): &(LogEntry, usize)| entry.log_id == *last;
         if !self.entries.get(&last.index()).is_some_and(is_same) {
             return;
         }
@@ -152,7 +152,11 @@ impl LogStore {
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn read_disk(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Entry>, StorageError> {
+    fn read_disk(
+        &self,
+        range: Range<u64>,
+        bytes_max: usize,
+    ) -> Result<Vec<LogEntry>, StorageError> {
         let entries = self.db.read(range, bytes_max)?;
         entries
             .into_iter()
@@ -163,8 +167,8 @@ impl LogStore {
     }
 
     /// Entries from the start of `range`: all of them, or as many as fit into `bytes_max` of disk.
-    fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Entry>> {
-        let (recent, recent_from): (Vec<Entry>, u64) = {
+    fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<LogEntry>> {
+        let (recent, recent_from): (Vec<LogEntry>, u64) = {
             let log = self.log();
             let entries = &log.recent.entries;
             let from = entries.keys().next().copied().unwrap_or(u64::MAX);
@@ -188,7 +192,7 @@ impl LogStore {
     }
 
     /// Some entries from the start of `range`, at least one if there is one.
-    fn read_some(&self, range: Range<u64>) -> io::Result<Vec<Entry>> {
+    fn read_some(&self, range: Range<u64>) -> io::Result<Vec<LogEntry>> {
         let end = range.end.min(range.start.saturating_add(READ_ENTRIES_MAX));
         let mut entries = self.read(range.start..end, READ_BYTES_MAX)?;
         let mut bytes = 0;
@@ -231,7 +235,7 @@ fn value<T: serde::de::DeserializeOwned>(
     Ok(Some(decoded))
 }
 
-fn payload_bytes(entry: &Entry) -> usize {
+fn payload_bytes(entry: &LogEntry) -> usize {
     match &entry.payload {
         openraft::EntryPayload::Normal(payload) => payload.0.len(),
         openraft::EntryPayload::Blank | openraft::EntryPayload::Membership(_) => 0,
@@ -256,7 +260,7 @@ impl RaftLogReader<Types> for LogStore {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Result<Vec<Entry>, io::Error> {
+    ) -> Result<Vec<LogEntry>, io::Error> {
         self.read(to_range(&range), usize::MAX)
     }
 
@@ -264,14 +268,14 @@ impl RaftLogReader<Types> for LogStore {
         &mut self,
         start: u64,
         end: u64,
-    ) -> Result<Vec<Entry>, io::Error> {
+    ) -> Result<Vec<LogEntry>, io::Error> {
         self.read_some(start..end)
     }
 
     async fn entries_stream<RB>(
         &mut self,
         range: RB,
-    ) -> impl Stream<Item = Result<Entry, io::Error>> + OptionalSend
+    ) -> impl Stream<Item = Result<LogEntry, io::Error>> + OptionalSend
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
@@ -280,7 +284,7 @@ impl RaftLogReader<Types> for LogStore {
             if read.is_empty() && !range.is_empty() {
                 read.extend(store.read_some(range.clone())?);
             }
-            let Some(entry): Option<Entry> = read.pop_front() else {
+            let Some(entry): Option<LogEntry> = read.pop_front() else {
                 return Ok(None);
             };
             range.start = entry.log_id.index() + 1;
@@ -332,7 +336,7 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> Result<(), io::Error>
     where
-        I: IntoIterator<Item = Entry> + OptionalSend,
+        I: IntoIterator<Item = LogEntry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
         let mut encoded = Vec::new();
@@ -340,7 +344,7 @@ impl RaftLogStorage<Types> for LogStore {
             let mut log = self.log();
             for entry in entries {
                 let bytes = match planted::every(7, "logged-empty") {
-                    true => encode(&Entry::new_blank(entry.log_id())),
+                    true => encode(&LogEntry::new_blank(entry.log_id())),
                     false => encode(&entry),
                 };
                 log.last = Some(entry.log_id());

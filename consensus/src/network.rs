@@ -24,8 +24,8 @@ use storage::SnapshotFile;
 
 use crate::codec::{decode, encode};
 use crate::liveness::Liveness;
-use crate::rpc::{Answer, Ask, Request};
-use crate::snapshots::{Progress, SnapshotDesk};
+use crate::rpc::{RaftRequest, RaftResponse, Request};
+use crate::snapshots::{SnapshotDesk, TransferProgress};
 use crate::types::{Types, Vote};
 use crate::{Member, NodeId, Timing, Transport, TransportError};
 
@@ -79,8 +79,8 @@ impl Connection {
         class: StreamClass,
         kind: RPCTypes,
         limit: Duration,
-        ask: Ask,
-    ) -> RpcResult<Answer> {
+        ask: RaftRequest,
+    ) -> RpcResult<RaftResponse> {
         let shared = &self.shared;
         let request = Request {
             group: shared.group.clone(),
@@ -93,7 +93,7 @@ impl Connection {
         let answer = shared.transport.call(&self.member, class, bytes, limit);
         match answer.await {
             Ok(bytes) => match decode(&bytes) {
-                Ok(Answer::Refused(reason)) => Err(unreachable(reason)),
+                Ok(RaftResponse::Refused(reason)) => Err(unreachable(reason)),
                 Ok(answer) => Ok(answer),
                 Err(error) => Err(unreachable(error)),
             },
@@ -108,20 +108,20 @@ impl Connection {
         }
     }
 
-    async fn control(&self, kind: RPCTypes, ask: Ask) -> RpcResult<Answer> {
+    async fn control(&self, kind: RPCTypes, ask: RaftRequest) -> RpcResult<RaftResponse> {
         let limit = self.shared.timing.rpc_limit;
         self.ask(StreamClass::Control, kind, limit, ask).await
     }
 
-    async fn snapshot_step(&self, limit: Duration, ask: Ask) -> RpcResult<Answer> {
+    async fn snapshot_step(&self, limit: Duration, ask: RaftRequest) -> RpcResult<RaftResponse> {
         self.ask(StreamClass::Snapshot, RPCTypes::InstallSnapshot, limit, ask)
             .await
     }
 
-    async fn progress(&self, ask: Ask) -> RpcResult<Progress> {
+    async fn progress(&self, ask: RaftRequest) -> RpcResult<TransferProgress> {
         let limit = self.shared.timing.snapshot_step_limit;
         match self.snapshot_step(limit, ask).await? {
-            Answer::SnapshotProgress(progress) => Ok(progress),
+            RaftResponse::SnapshotProgress(progress) => Ok(progress),
             other => Err(unexpected(&other)),
         }
     }
@@ -133,7 +133,7 @@ impl Connection {
         file: SnapshotFile,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let seal = file.seal();
-        let mut progress = self.progress(Ask::SnapshotBegin(seal)).await?;
+        let mut progress = self.progress(RaftRequest::SnapshotBegin(seal)).await?;
         let mut failures = 0;
         while !progress.complete {
             let chunk = self.shared.desk.chunk(file.clone(), progress.last.clone());
@@ -141,7 +141,7 @@ impl Connection {
             if chunk.last.is_none() {
                 break;
             }
-            let rows = Ask::SnapshotRows {
+            let rows = RaftRequest::SnapshotRows {
                 seal,
                 after: progress.last.clone(),
                 rows: Bytes::from(chunk.bytes),
@@ -156,9 +156,9 @@ impl Connection {
             }
         }
         let limit = self.shared.timing.snapshot_install_limit;
-        let end = Ask::SnapshotEnd { seal, vote };
+        let end = RaftRequest::SnapshotEnd { seal, vote };
         match self.snapshot_step(limit, end).await? {
-            Answer::SnapshotInstalled(response) => Ok(response),
+            RaftResponse::SnapshotInstalled(response) => Ok(response),
             other => Err(unexpected(&other).into()),
         }
     }
@@ -168,7 +168,7 @@ fn unreachable(reason: impl ToString) -> RPCError<Types> {
     RPCError::Unreachable(Unreachable::from_string(reason))
 }
 
-fn unexpected(answer: &Answer) -> RPCError<Types> {
+fn unexpected(answer: &RaftResponse) -> RPCError<Types> {
     unreachable(format!("it answered something else: {answer:?}"))
 }
 
@@ -186,10 +186,10 @@ impl RaftNetworkV2<Types> for Connection {
             StreamClass::Append => timing.append_limit,
             _ => timing.rpc_limit,
         };
-        let ask = Ask::Append(request);
+        let ask = RaftRequest::Append(request);
         let answer = self.ask(self.append_class, RPCTypes::AppendEntries, limit, ask);
         match answer.await? {
-            Answer::Append(response) => Ok(response),
+            RaftResponse::Append(response) => Ok(response),
             other => Err(unexpected(&other)),
         }
     }
@@ -199,8 +199,11 @@ impl RaftNetworkV2<Types> for Connection {
         request: VoteRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
-        match self.control(RPCTypes::Vote, Ask::Vote(request)).await? {
-            Answer::Vote(response) => Ok(response),
+        match self
+            .control(RPCTypes::Vote, RaftRequest::Vote(request))
+            .await?
+        {
+            RaftResponse::Vote(response) => Ok(response),
             other => Err(unexpected(&other)),
         }
     }
@@ -210,8 +213,11 @@ impl RaftNetworkV2<Types> for Connection {
         request: VoteRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
-        match self.control(RPCTypes::Vote, Ask::PreVote(request)).await? {
-            Answer::Vote(response) => Ok(response),
+        match self
+            .control(RPCTypes::Vote, RaftRequest::PreVote(request))
+            .await?
+        {
+            RaftResponse::Vote(response) => Ok(response),
             other => Err(unexpected(&other)),
         }
     }
@@ -221,9 +227,9 @@ impl RaftNetworkV2<Types> for Connection {
         request: TransferLeaderRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<TransferLeaderResponse<Types>> {
-        let ask = Ask::TransferLeader(request);
+        let ask = RaftRequest::TransferLeader(request);
         match self.control(RPCTypes::TransferLeader, ask).await? {
-            Answer::TransferLeader(response) => Ok(response),
+            RaftResponse::TransferLeader(response) => Ok(response),
             other => Err(unexpected(&other)),
         }
     }

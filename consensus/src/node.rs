@@ -18,7 +18,7 @@ use crate::codec::{decode, encode};
 use crate::liveness::Liveness;
 use crate::log_store::LogStore;
 use crate::network::Connections;
-use crate::rpc::{Answer, Ask, Request};
+use crate::rpc::{RaftRequest, RaftResponse, Request};
 use crate::snapshots::{APPLIED, SnapshotDesk, to_openraft};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
@@ -111,6 +111,43 @@ struct Inner {
     stop: watch::Sender<()>,
 }
 
+impl Inner {
+    fn autopilot(&self) -> autopilot_task::Autopilot {
+        autopilot_task::Autopilot {
+            raft: self.raft.clone(),
+            timing: self.timing.clone(),
+            clock: self.clock.clone(),
+            closed: self.closed.clone(),
+            changing: self.changing.clone(),
+        }
+    }
+}
+
+/// Keeps the node's status current until `stopping` closes.
+fn follow_status(
+    raft: &RaftNode,
+    liveness: &Arc<Liveness>,
+    timing: &Timing,
+    clock: &SharedClock,
+    stopping: watch::Receiver<()>,
+) -> watch::Receiver<RaftStatus> {
+    let metrics = status::Metrics {
+        all: raft.metrics(),
+        group: raft.server_metrics(),
+        log: raft.data_metrics(),
+    };
+    let (sender, status) = watch::channel(metrics.status(liveness, timing));
+    Types::spawn(status::follow(
+        metrics,
+        liveness.clone(),
+        timing.clone(),
+        clock.clone(),
+        sender,
+        stopping,
+    ));
+    status
+}
+
 impl Consensus {
     /// Starts this lane's node on what is on its disk. A node that was never in a group waits until
     /// it creates one or a leader adds it.
@@ -157,30 +194,7 @@ impl Consensus {
             .await
             .map_err(stopped)?;
         let (stop, stopping) = watch::channel(());
-        let metrics = status::Metrics {
-            all: raft.metrics(),
-            group: raft.server_metrics(),
-            log: raft.data_metrics(),
-        };
-        let (status_sender, status) = watch::channel(metrics.status(&liveness, &timing));
-        Types::spawn(status::follow(
-            metrics,
-            liveness.clone(),
-            timing.clone(),
-            clock.clone(),
-            status_sender,
-            stopping.clone(),
-        ));
-        let closed = Arc::new(Mutex::new(BTreeSet::new()));
-        let changing = Arc::default();
-        let autopilot = autopilot_task::Autopilot {
-            raft: raft.clone(),
-            timing: timing.clone(),
-            clock: clock.clone(),
-            closed: closed.clone(),
-            changing: Arc::clone(&changing),
-        };
-        Types::spawn(autopilot.run(stopping));
+        let status = follow_status(&raft, &liveness, &timing, &clock, stopping.clone());
         let inner = Inner {
             raft,
             group,
@@ -189,14 +203,15 @@ impl Consensus {
             clock,
             liveness,
             desk,
-            closed,
-            changing,
+            closed: Arc::default(),
+            changing: Arc::default(),
             status,
             applied,
             room,
             damage_met,
             stop,
         };
+        Types::spawn(inner.autopilot().run(stopping));
         Ok(Consensus {
             inner: Arc::new(inner),
         })
@@ -335,53 +350,53 @@ impl Consensus {
     pub async fn handle(&self, _class: StreamClass, request: Bytes) -> Bytes {
         let answer = match decode::<Request>(&request) {
             Ok(request) => self.answer(request).await,
-            Err(error) => Answer::Refused(error.to_string()),
+            Err(error) => RaftResponse::Refused(error.to_string()),
         };
         Bytes::from(encode(&answer))
     }
 
-    async fn answer(&self, request: Request) -> Answer {
+    async fn answer(&self, request: Request) -> RaftResponse {
         let inner = self.inner.as_ref();
         if request.group != inner.group {
-            return Answer::Refused("this is another store".to_owned());
+            return RaftResponse::Refused("this is another store".to_owned());
         }
         if request.to != inner.me {
-            return Answer::Refused(format!("this is node {}", inner.me));
+            return RaftResponse::Refused(format!("this is node {}", inner.me));
         }
         let leads_quorum = request.leads_quorum;
         let answered = match request.ask {
-            Ask::Append(append) => inner.append(append, leads_quorum).await,
-            Ask::Vote(vote) => inner
+            RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
+            RaftRequest::Vote(vote) => inner
                 .raft
                 .vote(vote)
                 .await
-                .map(Answer::Vote)
+                .map(RaftResponse::Vote)
                 .map_err(refused),
-            Ask::PreVote(vote) => inner
+            RaftRequest::PreVote(vote) => inner
                 .raft
                 .pre_vote(vote)
                 .await
-                .map(Answer::Vote)
+                .map(RaftResponse::Vote)
                 .map_err(refused),
-            Ask::TransferLeader(transfer) => inner
+            RaftRequest::TransferLeader(transfer) => inner
                 .raft
                 .handle_transfer_leader(transfer)
                 .await
-                .map(Answer::TransferLeader)
+                .map(RaftResponse::TransferLeader)
                 .map_err(refused),
-            Ask::SnapshotBegin(seal) => inner
+            RaftRequest::SnapshotBegin(seal) => inner
                 .desk
                 .begin(seal)
                 .await
-                .map(Answer::SnapshotProgress)
+                .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
-            Ask::SnapshotRows { seal, after, rows } => inner
+            RaftRequest::SnapshotRows { seal, after, rows } => inner
                 .desk
                 .take(seal, after, rows.into())
                 .await
-                .map(Answer::SnapshotProgress)
+                .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
-            Ask::SnapshotEnd { seal, vote } => {
+            RaftRequest::SnapshotEnd { seal, vote } => {
                 Box::pin(inner.install(seal, vote)).await.map_err(refused)
             }
         };
@@ -445,7 +460,7 @@ impl Inner {
         &self,
         append: openraft::raft::AppendEntriesRequest<Types>,
         leads_quorum: bool,
-    ) -> Result<Answer, Answer> {
+    ) -> Result<RaftResponse, RaftResponse> {
         let committed = crate::status::index(append.leader_commit.as_ref());
         let response = self.raft.append_entries(append).await.map_err(refused)?;
         let is_from_leader = !matches!(
@@ -455,19 +470,19 @@ impl Inner {
         if is_from_leader {
             self.liveness.heard_leader(leads_quorum, committed);
         }
-        Ok(Answer::Append(response))
+        Ok(RaftResponse::Append(response))
     }
 
     async fn install(
         &self,
         seal: storage::SnapshotSeal,
         vote: crate::types::Vote,
-    ) -> Result<Answer, String> {
+    ) -> Result<RaftResponse, String> {
         let file = self.desk.finish(seal).await.map_err(|e| e.to_string())?;
         let snapshot = to_openraft(file).map_err(|error| error.to_string())?;
         let installed = self.raft.install_full_snapshot(vote, snapshot).await;
         installed
-            .map(Answer::SnapshotInstalled)
+            .map(RaftResponse::SnapshotInstalled)
             .map_err(|error| error.to_string())
     }
 
@@ -504,8 +519,8 @@ impl Inner {
     }
 }
 
-fn refused(reason: impl ToString) -> Answer {
-    Answer::Refused(reason.to_string())
+fn refused(reason: impl ToString) -> RaftResponse {
+    RaftResponse::Refused(reason.to_string())
 }
 
 fn stopped(error: impl ToString) -> ConsensusError {

@@ -16,7 +16,7 @@ use storage::StateDb;
 use crate::codec::decode;
 use crate::log_store::LogStore;
 use crate::snapshots::MEMBERSHIP;
-use crate::types::{Entry, LogId, StoredMembership, Types, Vote};
+use crate::types::{LogEntry, LogId, StoredMembership, Types, Vote};
 use crate::{ConsensusError, Member, NodeId};
 
 /// The nodes that voted, as far as this lane has applied the log; empty for a lane that was never
@@ -50,7 +50,7 @@ pub async fn go_on_alone(
     // Vote first: no log is ever ahead of what its node has promised.
     log.save_vote(&Vote::new(term, me)).await.map_err(failed)?;
     let (done, flushed) = Types::oneshot();
-    let entry = Entry::new_membership(id, membership);
+    let entry = LogEntry::new_membership(id, membership);
     let appended = log.append([entry], IOFlushed::signal(done));
     appended.await.map_err(failed)?;
     let flushed = flushed

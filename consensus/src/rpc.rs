@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use storage::{RowKey, SnapshotSeal};
 
 use crate::NodeId;
-use crate::snapshots::Progress;
+use crate::snapshots::TransferProgress;
 use crate::types::{Types, Vote};
 
 #[derive(Serialize, Deserialize)]
@@ -19,11 +19,11 @@ pub struct Request {
     pub to: NodeId,
     /// Whether the asker leads and has heard from a quorum lately.
     pub leads_quorum: bool,
-    pub ask: Ask,
+    pub ask: RaftRequest,
 }
 
 #[derive(Serialize, Deserialize)]
-pub enum Ask {
+pub enum RaftRequest {
     Append(AppendEntriesRequest<Types>),
     Vote(VoteRequest<Types>),
     PreVote(VoteRequest<Types>),
@@ -41,11 +41,11 @@ pub enum Ask {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub enum Answer {
+pub enum RaftResponse {
     Append(AppendEntriesResponse<Types>),
     Vote(VoteResponse<Types>),
     TransferLeader(TransferLeaderResponse<Types>),
-    SnapshotProgress(Progress),
+    SnapshotProgress(TransferProgress),
     SnapshotInstalled(SnapshotResponse<Types>),
     /// The asker is not one of us, or this node cannot do it now.
     Refused(String),

@@ -17,7 +17,7 @@ pub struct LaneRuntime(TokioRuntime);
 type Tokio = TokioRuntime;
 
 impl AsyncRuntime for LaneRuntime {
-    type JoinError = providers::JoinError;
+    type JoinError = providers::TaskError;
     type JoinHandle<T: OptionalSend + 'static> = providers::JoinHandle<T>;
     type Sleep = <Tokio as AsyncRuntime>::Sleep;
     type Instant = <Tokio as AsyncRuntime>::Instant;
@@ -57,7 +57,7 @@ impl AsyncRuntime for LaneRuntime {
     }
 
     fn is_panic(join_error: &Self::JoinError) -> bool {
-        *join_error == providers::JoinError::Panicked
+        *join_error == providers::TaskError::Panicked
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {

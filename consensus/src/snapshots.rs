@@ -28,7 +28,7 @@ type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
 
 /// How far a transfer has come.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct TransferProgress {
     /// The last row received.
     pub last: Option<RowKey>,
     /// Nothing is missing: the snapshot was received, and adopted, before.
@@ -38,8 +38,13 @@ pub struct Progress {
 enum Job {
     Build(Reply<SnapshotFile>),
     Chunk(SnapshotFile, Option<RowKey>, Reply<storage::SnapshotChunk>),
-    Begin(SnapshotSeal, Reply<Progress>),
-    Take(SnapshotSeal, Option<RowKey>, Vec<u8>, Reply<Progress>),
+    Begin(SnapshotSeal, Reply<TransferProgress>),
+    Take(
+        SnapshotSeal,
+        Option<RowKey>,
+        Vec<u8>,
+        Reply<TransferProgress>,
+    ),
     Finish(SnapshotSeal, Reply<SnapshotFile>),
 }
 
@@ -94,7 +99,7 @@ impl SnapshotDesk {
     }
 
     /// Begins to receive what `seal` describes, or goes on with it.
-    pub async fn begin(&self, seal: SnapshotSeal) -> Result<Progress, StorageError> {
+    pub async fn begin(&self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
         self.ask(|reply| Job::Begin(seal, reply)).await
     }
 
@@ -104,7 +109,7 @@ impl SnapshotDesk {
         seal: SnapshotSeal,
         after: Option<RowKey>,
         rows: Vec<u8>,
-    ) -> Result<Progress, StorageError> {
+    ) -> Result<TransferProgress, StorageError> {
         self.ask(|reply| Job::Take(seal, after, rows, reply)).await
     }
 
@@ -164,10 +169,10 @@ impl Worker {
         Ok(chunk)
     }
 
-    fn begin(&mut self, seal: SnapshotSeal) -> Result<Progress, StorageError> {
+    fn begin(&mut self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
         let current = self.snapshots.current();
         if current.is_some_and(|current| current.seal() == seal) {
-            return Ok(Progress {
+            return Ok(TransferProgress {
                 last: None,
                 complete: true,
             });
@@ -189,7 +194,7 @@ impl Worker {
         seal: SnapshotSeal,
         after: Option<&RowKey>,
         rows: &[u8],
-    ) -> Result<Progress, StorageError> {
+    ) -> Result<TransferProgress, StorageError> {
         match &mut self.receiving {
             // A chunk that came twice or out of turn is answered with where we stand.
             Some((begun, incoming)) if *begun == seal && incoming.last() == after => {
@@ -218,9 +223,9 @@ impl Worker {
         }
     }
 
-    fn progress(&self) -> Progress {
+    fn progress(&self) -> TransferProgress {
         let incoming = self.receiving.as_ref().map(|(_, incoming)| incoming);
-        Progress {
+        TransferProgress {
             last: incoming.and_then(|incoming| incoming.last().cloned()),
             complete: false,
         }

@@ -16,7 +16,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::codec::{decode, encode};
 use crate::snapshots::{APPLIED, MEMBERSHIP, SnapshotDesk, to_openraft};
-use crate::types::{Applied, Entry, LogId, SnapshotMeta, StoredMembership, Types};
+use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
 
 /// Entries applied in one transaction.
 const BATCH_ENTRIES_MAX: usize = 512;
@@ -144,13 +144,16 @@ impl Worker {
     }
 
     /// Applies a batch in one transaction: all of it or nothing.
-    fn apply_all(&mut self, batch: &[EntryResponder<Types>]) -> Result<Vec<Applied>, ApplyError> {
+    fn apply_all(
+        &mut self,
+        batch: &[EntryResponder<Types>],
+    ) -> Result<Vec<ApplyResult>, ApplyError> {
         let applier = &mut self.applier;
         self.writer.transaction(|state| {
             let answers = batch
                 .iter()
                 .map(|(entry, _)| apply(state, applier.as_mut(), entry));
-            let answers = answers.collect::<Result<Vec<Applied>, ApplyError>>()?;
+            let answers = answers.collect::<Result<Vec<ApplyResult>, ApplyError>>()?;
             if let Some((last, _)) = batch.last()
                 && !planted::is("applied-index-not-kept")
             {
@@ -178,8 +181,8 @@ impl Worker {
 fn apply(
     state: &mut StateTransaction<'_>,
     applier: &mut dyn Applier,
-    entry: &Entry,
-) -> Result<Applied, ApplyError> {
+    entry: &LogEntry,
+) -> Result<ApplyResult, ApplyError> {
     let answer = match &entry.payload {
         EntryPayload::Blank => Vec::new(),
         EntryPayload::Normal(_) if planted::every(40, "apply-skips-an-entry") => Vec::new(),
@@ -190,7 +193,7 @@ fn apply(
             Vec::new()
         }
     };
-    Ok(Applied(answer))
+    Ok(ApplyResult(answer))
 }
 
 impl RaftStateMachine<Types> for StateMachine {

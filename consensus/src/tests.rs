@@ -15,7 +15,7 @@ use storage::{FileDisk, Room, Snapshots, StateDb};
 use crate::log_store::LogStore;
 use crate::snapshots::SnapshotDesk;
 use crate::state_machine::StateMachine;
-use crate::types::{Entry, LogId, Payload, Types, Vote};
+use crate::types::{LogEntry, LogId, Payload, Types, Vote};
 use crate::{Applier, Member};
 
 /// openraft's checks need a member that stands for any.
@@ -79,11 +79,11 @@ fn log_id(index: u64) -> LogId {
     )
 }
 
-fn entry(index: u64, bytes: usize) -> Entry {
-    Entry::new_normal(log_id(index), Payload(vec![index as u8; bytes].into()))
+fn entry(index: u64, bytes: usize) -> LogEntry {
+    LogEntry::new_normal(log_id(index), Payload(vec![index as u8; bytes].into()))
 }
 
-async fn append(log: &mut LogStore, entries: Vec<Entry>) {
+async fn append(log: &mut LogStore, entries: Vec<LogEntry>) {
     let (done, flushed) = Types::oneshot();
     log.append(entries, IOFlushed::signal(done)).await.unwrap();
     flushed.await.unwrap().unwrap();
@@ -110,7 +110,7 @@ async fn a_log_larger_than_the_memory_is_read_whole_and_in_portions() {
     for index in 0..ENTRIES {
         append(&mut log, vec![entry(index, BYTES)]).await;
     }
-    let expected: Vec<Entry> = (0..ENTRIES).map(|index| entry(index, BYTES)).collect();
+    let expected: Vec<LogEntry> = (0..ENTRIES).map(|index| entry(index, BYTES)).collect();
     let all = log.try_get_log_entries(0..).await.unwrap();
     assert!(all == expected, "{} entries", all.len());
     let mut portions = Vec::new();

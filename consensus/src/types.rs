@@ -38,19 +38,19 @@ impl std::fmt::Debug for Payload {
 
 /// What the applier answered to a proposal; empty for entries it does not see.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Applied(#[serde(with = "serde_bytes")] pub Vec<u8>);
+pub struct ApplyResult(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 openraft::declare_raft_types!(
     /// openraft with our types and runtime.
     pub Types:
         D = Payload,
-        R = Applied,
+        R = ApplyResult,
         NodeId = NodeId,
         Node = Member,
         AsyncRuntime = LaneRuntime,
 );
 
-pub type Entry = alias::EntryOf<Types>;
+pub type LogEntry = alias::EntryOf<Types>;
 pub type LogId = alias::LogIdOf<Types>;
 pub type Vote = alias::VoteOf<Types>;
 pub type StoredMembership = alias::StoredMembershipOf<Types>;

@@ -26,18 +26,18 @@ const COPIES_PERMILLE: u64 = 400;
 const COPIES_OF: usize = 3;
 
 /// Up to where a lane holds each journal.
-pub type Held = BTreeMap<LaneId, Head>;
+pub type JournalEnds = BTreeMap<LaneId, Head>;
 
 /// A place in a lane's journal.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub struct JournalPosition {
     pub lane: LaneId,
     pub seq: Seq,
 }
 
-impl Place {
+impl JournalPosition {
     /// Whether whoever holds so much holds this entry.
-    pub fn is_in(&self, held: &Held) -> bool {
+    pub fn is_in(&self, held: &JournalEnds) -> bool {
         held.get(&self.lane)
             .is_some_and(|head| head.next_seq > self.seq)
     }
@@ -50,9 +50,9 @@ pub struct Slip {
     /// The basket as it was acknowledged.
     pub open: Cart,
     /// Where it was put aside.
-    pub at: Place,
+    pub at: JournalPosition,
     /// What the lane held as paying began, where it had.
-    pub held_at_paying: Held,
+    pub held_at_paying: JournalEnds,
     pub tries: u32,
 }
 
@@ -61,7 +61,7 @@ pub struct Slip {
 pub struct Goods {
     pub receipt: String,
     /// Where they were sold.
-    pub at: Place,
+    pub at: JournalPosition,
     pub line: u32,
     pub sold_milli: i64,
     /// How much of them; without it, all that can still come back.
@@ -69,7 +69,7 @@ pub struct Goods {
 }
 
 /// A line of a receipt, as goods come back of it.
-pub type Source = (String, u32);
+pub type ReturnSource = (String, u32);
 
 /// A customer who comes to a lane with something begun at another.
 #[derive(Debug)]
@@ -82,7 +82,7 @@ pub enum Visit {
 struct Credit {
     with: PayWith,
     /// Where it was made.
-    at: Place,
+    at: JournalPosition,
     /// How often somebody wanted to pay with it.
     asked: u32,
 }
@@ -98,11 +98,11 @@ struct Inner {
     counters: BTreeMap<String, mpsc::Sender<Visit>>,
     /// Claims of each slip: how many lanes were asked and have not answered, and which granted it.
     asked: BTreeMap<String, u32>,
-    granted: BTreeMap<String, Vec<Place>>,
+    granted: BTreeMap<String, Vec<JournalPosition>>,
     /// Thousandths of each line that lanes were asked to pay back and have not answered.
-    returning: BTreeMap<Source, i64>,
+    returning: BTreeMap<ReturnSource, i64>,
     /// Thousandths that were paid back, and where.
-    returned: BTreeMap<Source, Vec<(Place, i64)>>,
+    returned: BTreeMap<ReturnSource, Vec<(JournalPosition, i64)>>,
 }
 
 #[derive(Default)]
@@ -156,7 +156,7 @@ impl Customers {
     }
 
     /// A customer carries a gift card or a credit note that was made at `at`.
-    pub fn carry(&self, with: PayWith, at: Place) {
+    pub fn carry(&self, with: PayWith, at: JournalPosition) {
         if let PayWith::GiftCard { number } | PayWith::StoreCredit { number } = &with {
             let number = number.clone();
             let credit = Credit { with, at, asked: 0 };
@@ -178,7 +178,7 @@ impl Customers {
 
     /// A lane that held so much when it was asked says that it does not know a card or note, or that
     /// nothing is left on it: what is wrong with that. Its customer throws it away.
-    pub fn is_worthless(&self, number: &str, held: &Held) -> Option<String> {
+    pub fn is_worthless(&self, number: &str, held: &JournalEnds) -> Option<String> {
         let credit = self.lock().credits.remove(number)?;
         (credit.asked == 1 && credit.at.is_in(held)).then(|| {
             format!("{number} was refused by a lane that held its making, and nobody has used it")
@@ -203,7 +203,12 @@ impl Customers {
 
     /// A lane that held so much when it was asked has taken the basket up at `place`: what is wrong
     /// with that.
-    pub fn granted(&self, slip: &str, place: Place, held: &Held) -> Option<String> {
+    pub fn granted(
+        &self,
+        slip: &str,
+        place: JournalPosition,
+        held: &JournalEnds,
+    ) -> Option<String> {
         let mut inner = self.lock();
         inner.answered(slip);
         let granted = inner.granted.entry(slip.to_owned()).or_default();
@@ -219,7 +224,7 @@ impl Customers {
     }
 
     /// A lane that held so much when it was asked knows of no such basket: what is wrong with that.
-    pub fn denied(&self, slip: &str, at: Place, held: &Held) -> Option<String> {
+    pub fn denied(&self, slip: &str, at: JournalPosition, held: &JournalEnds) -> Option<String> {
         let mut inner = self.lock();
         inner.answered(slip);
         let is_wanted_elsewhere = inner.asked.contains_key(slip);
@@ -237,7 +242,7 @@ impl Customers {
     }
 
     /// A lane is asked to pay back so much of a line.
-    pub fn begin_return(&self, of: &Source, milli: i64) {
+    pub fn begin_return(&self, of: &ReturnSource, milli: i64) {
         *self.lock().returning.entry(of.clone()).or_default() += milli;
     }
 
@@ -245,11 +250,11 @@ impl Customers {
     /// `sold_milli` were sold: what is wrong with that.
     pub fn returned(
         &self,
-        of: Source,
+        of: ReturnSource,
         milli: i64,
         sold_milli: i64,
-        place: Place,
-        held: &Held,
+        place: JournalPosition,
+        held: &JournalEnds,
     ) -> Option<String> {
         let mut inner = self.lock();
         inner.ended(&of, milli);
@@ -267,7 +272,7 @@ impl Customers {
     }
 
     /// What a lane was asked to pay back it did not: the customer keeps it.
-    pub fn give_up_return(&self, of: &Source, milli: i64) {
+    pub fn give_up_return(&self, of: &ReturnSource, milli: i64) {
         self.lock().ended(of, milli);
     }
 
@@ -275,7 +280,7 @@ impl Customers {
     /// `in_basket_milli` are in its open basket: what is wrong with that.
     pub fn nothing_left(
         &self,
-        of: &Source,
+        of: &ReturnSource,
         milli: i64,
         in_basket_milli: i64,
         sold_milli: i64,
@@ -291,13 +296,13 @@ impl Customers {
     }
 
     /// Thousandths of a line that were paid back, or may have been.
-    pub fn claimed_milli(&self, of: &Source) -> i64 {
+    pub fn claimed_milli(&self, of: &ReturnSource) -> i64 {
         self.lock().claimed(of)
     }
 
     /// Whether anybody has, or may have, been paid back some of a line besides who just now asked for
     /// `own_milli` of it.
-    pub fn is_claimed_besides(&self, of: &Source, own_milli: i64) -> bool {
+    pub fn is_claimed_besides(&self, of: &ReturnSource, own_milli: i64) -> bool {
         self.lock().claimed(of) > own_milli
     }
 }
@@ -314,14 +319,14 @@ impl Inner {
     }
 
     /// A lane has answered who brought so much back.
-    fn ended(&mut self, of: &Source, milli: i64) {
+    fn ended(&mut self, of: &ReturnSource, milli: i64) {
         if let Some(returning) = self.returning.get_mut(of) {
             *returning -= milli;
         }
     }
 
     /// Thousandths of a line that were paid back, or may have been.
-    fn claimed(&self, of: &Source) -> i64 {
+    fn claimed(&self, of: &ReturnSource) -> i64 {
         let returned = self.returned.get(of).into_iter().flatten();
         let returned: i64 = returned.map(|(_, milli)| milli).sum();
         returned + self.returning.get(of).copied().unwrap_or(0)
@@ -335,7 +340,7 @@ mod tests {
     const LANE: LaneId = LaneId([1; 16]);
     const OTHER: LaneId = LaneId([2; 16]);
 
-    fn held(entries: Seq) -> Held {
+    fn held(entries: Seq) -> JournalEnds {
         let head = Head {
             next_seq: entries + 1,
             ..Head::default()
@@ -346,7 +351,7 @@ mod tests {
     #[test]
     fn a_slip_is_refused_only_where_somebody_took_it_up_or_may_have() {
         let customers = Customers::default();
-        let place = |lane, seq| Place { lane, seq };
+        let place = |lane, seq| JournalPosition { lane, seq };
         let denied = |entries| {
             let wrong = customers.denied("S-1", place(LANE, 3), &held(entries));
             wrong.is_some()
@@ -371,7 +376,7 @@ mod tests {
     fn goods_are_refused_only_where_others_brought_them_back_or_may_have() {
         let customers = Customers::default();
         let of = ("R-1".to_owned(), 1);
-        let place = Place { lane: LANE, seq: 9 };
+        let place = JournalPosition { lane: LANE, seq: 9 };
         let is_wrong = |milli, in_basket_milli| {
             let wrong = customers.nothing_left(&of, milli, in_basket_milli, 3000);
             wrong.is_some()
@@ -399,7 +404,7 @@ mod tests {
         let mut dice = Dice::new(1);
         let mut is_wrong = |asked: u32, entries| {
             let number = "G-1".to_owned();
-            let at = Place { lane: LANE, seq: 3 };
+            let at = JournalPosition { lane: LANE, seq: 3 };
             customers.carry(PayWith::GiftCard { number }, at);
             for _ in 0..asked {
                 assert!(customers.credit(&mut dice).is_some());

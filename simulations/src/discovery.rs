@@ -18,7 +18,7 @@ const HEARD_AFTER_MS: (u64, u64) = (50, 1_000);
 const UNHEARD_MAX: usize = 256;
 
 /// What is announced, and who listens, by their places on the network.
-pub struct Board {
+pub struct Announcements {
     fabric: Arc<Fabric>,
     inner: Mutex<Inner>,
 }
@@ -29,14 +29,14 @@ struct Inner {
     listeners: BTreeMap<PeerId, mpsc::Sender<Found>>,
 }
 
-impl Board {
-    pub fn new(fabric: Arc<Fabric>, dice: Dice) -> Arc<Board> {
+impl Announcements {
+    pub fn new(fabric: Arc<Fabric>, dice: Dice) -> Arc<Announcements> {
         let inner = Inner {
             dice,
             announced: BTreeMap::new(),
             listeners: BTreeMap::new(),
         };
-        Arc::new(Board {
+        Arc::new(Announcements {
             fabric,
             inner: Mutex::new(inner),
         })
@@ -120,7 +120,7 @@ impl Inner {
 
 /// What one lane's process sees of the board.
 pub struct SimDiscovery {
-    board: Arc<Board>,
+    board: Arc<Announcements>,
     place: PeerId,
     found: tokio::sync::Mutex<mpsc::Receiver<Found>>,
 }

@@ -23,7 +23,7 @@ use providers::{Abort, Spawner};
 use tokio::task::coop::unconstrained;
 
 use crate::random::Dice;
-use crate::trace::{self, Kind};
+use crate::trace::{self, TraceKind};
 
 /// Polls at one moment of virtual time after which time is taken to stand still for good.
 const POLLS_AT_ONE_MOMENT_MAX: u64 = 3_000_000;
@@ -364,7 +364,7 @@ impl Executor {
         let mut state = self.state();
         let id = state.tasks.next_id();
         trace::record(
-            Kind::Spawn,
+            TraceKind::Spawn,
             &[process.0, id.number, u64::from(from.line())],
             || {
                 let file = from.file().rsplit('/').next().unwrap_or_default();
@@ -496,7 +496,7 @@ impl State {
             return self.tasks.remove(id).map_or(Taken::Nothing, Taken::Drop);
         }
         self.current = owner;
-        trace::record(Kind::Poll, &[owner.0, id.number], || {
+        trace::record(TraceKind::Poll, &[owner.0, id.number], || {
             format!("process {} task {}", owner.0, id.number)
         });
         match task.future.take() {

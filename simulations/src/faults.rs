@@ -15,16 +15,16 @@ mod rot;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Command, Outcome, Seq, StoreView};
+use ledger::{Outcome, Proposal, Seq, StoreView};
 use providers::PeerId;
 use sale::Command as SaleCommand;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::checks::{Answer, Change, Check};
+use crate::checks::{ChangeAnswer, Check, PriceProposal};
 use crate::goods;
 use crate::random::Dice;
 use crate::scenario::{FaultPart, Link, Range, What, Who};
-use crate::store::{Death, Process, Slot, Store};
+use crate::store::{Death, SimProcess, Slot, Store};
 use crate::timeline::Strike;
 
 /// The most a clock jumps, either way, in milliseconds.
@@ -81,14 +81,7 @@ impl Driver {
                 let cuts = self.links().unwrap_or_else(|| self.split());
                 self.cut("splits", cuts, end).await;
             }
-            What::AloneAll => {
-                let peers = self.peers();
-                let all = peers.iter().flat_map(|peer| around(peer, &peers));
-                let mut cuts: Vec<_> = all.collect();
-                cuts.sort();
-                cuts.dedup();
-                self.cut("leaves every lane alone", cuts, end).await;
-            }
+            What::AloneAll => self.isolate_all(end).await,
             What::OneWay => {
                 let cuts = self.links().unwrap_or_else(|| self.one_way());
                 self.cut("carries one direction only", cuts, end).await;
@@ -101,60 +94,23 @@ impl Driver {
                 self.cut("is cut around a lane", cuts.unwrap_or_default(), end)
                     .await;
             }
-            What::Crash => {
-                if let Some((slot, process)) = self.victim() {
-                    self.crash(slot, process, Death::Killed, end).await;
-                }
-            }
-            What::PowerCut => {
-                if let Some((slot, process)) = self.victim() {
-                    self.crash(slot, process, Death::PowerCut, end).await;
-                }
-            }
-            What::PowerCutTorn => {
-                if let Some((slot, process)) = self.victim() {
-                    self.crash(slot, process, Death::TornPowerCut, end).await;
-                }
-            }
+            What::Crash => self.crash_one(Death::Killed, end).await,
+            What::PowerCut => self.crash_one(Death::PowerCut, end).await,
+            What::PowerCutTorn => self.crash_one(Death::TornPowerCut, end).await,
             What::CrashMidway => {
                 if let Some((slot, process)) = self.victim() {
                     self.crash_midway(&slot, process.run, end).await;
                 }
             }
-            What::Freeze => {
-                if let Some((slot, _)) = self.victim() {
-                    let drawn = self.strikes(&[&slot], Vec::new());
-                    self.store.freeze(&slot);
-                    sleep_until(end).await;
-                    self.store.thaw(&slot);
-                    self.store.timeline.strike_over(drawn);
-                }
-            }
-            What::SlowDisk => {
-                if let Some((slot, _)) = self.victim() {
-                    let drawn = self.strikes(&[&slot], Vec::new());
-                    let (from_ms, to_ms) = SLOW_SYNC_MS;
-                    let takes = (Duration::from_millis(from_ms), Duration::from_millis(to_ms));
-                    slot.device.set_sync_takes(Some(takes));
-                    sleep_until(end).await;
-                    slot.device.set_sync_takes(None);
-                    self.store.timeline.strike_over(drawn);
-                }
-            }
+            What::Freeze => self.freeze_one(end).await,
+            What::SlowDisk => self.slow_disk(end).await,
             What::PowerCutAll => self.power_cut(end).await,
             What::Restart => {
                 if let Some((slot, _)) = self.victim() {
                     self.restart(&slot, end).await;
                 }
             }
-            What::RollingRestart => {
-                for slot in self.store.slots() {
-                    let end = (Instant::now() + lasts).min(self.until);
-                    if slot.process().is_some() {
-                        self.restart(&slot, end).await;
-                    }
-                }
-            }
+            What::RollingRestart => self.rolling_restart(lasts).await,
             What::WanDown => self.wan_down(end).await,
             What::HqCrash => self.office_crash(end).await,
             What::HqLate => self.office_late(end).await,
@@ -184,6 +140,52 @@ impl Driver {
         }
     }
 
+    async fn isolate_all(&mut self, end: Instant) {
+        let peers = self.peers();
+        let all = peers.iter().flat_map(|peer| around(peer, &peers));
+        let mut cuts: Vec<_> = all.collect();
+        cuts.sort();
+        cuts.dedup();
+        self.cut("leaves every lane alone", cuts, end).await;
+    }
+
+    async fn crash_one(&mut self, death: Death, end: Instant) {
+        if let Some((slot, process)) = self.victim() {
+            self.crash(slot, process, death, end).await;
+        }
+    }
+
+    async fn freeze_one(&mut self, end: Instant) {
+        if let Some((slot, _)) = self.victim() {
+            let drawn = self.strikes(&[&slot], Vec::new());
+            self.store.freeze(&slot);
+            sleep_until(end).await;
+            self.store.thaw(&slot);
+            self.store.timeline.strike_over(drawn);
+        }
+    }
+
+    async fn slow_disk(&mut self, end: Instant) {
+        if let Some((slot, _)) = self.victim() {
+            let drawn = self.strikes(&[&slot], Vec::new());
+            let (from_ms, to_ms) = SLOW_SYNC_MS;
+            let takes = (Duration::from_millis(from_ms), Duration::from_millis(to_ms));
+            slot.device.set_sync_takes(Some(takes));
+            sleep_until(end).await;
+            slot.device.set_sync_takes(None);
+            self.store.timeline.strike_over(drawn);
+        }
+    }
+
+    async fn rolling_restart(&mut self, lasts: Duration) {
+        for slot in self.store.slots() {
+            let end = (Instant::now() + lasts).min(self.until);
+            if slot.process().is_some() {
+                self.restart(&slot, end).await;
+            }
+        }
+    }
+
     /// Draws the fault into the timeline.
     fn strikes(&self, slots: &[&Slot], links: Vec<(usize, usize)>) -> usize {
         self.store.timeline.strike(Strike {
@@ -202,7 +204,7 @@ impl Driver {
     }
 
     /// The lane that is hit.
-    fn victim(&mut self) -> Option<(Arc<Slot>, Process)> {
+    fn victim(&mut self) -> Option<(Arc<Slot>, SimProcess)> {
         match self.part.lane {
             Who::Leader => self.store.leader(),
             Who::Lane(number) => {
@@ -306,7 +308,7 @@ impl Driver {
         self.store.announce_again();
     }
 
-    async fn crash(&self, slot: Arc<Slot>, process: Process, death: Death, end: Instant) {
+    async fn crash(&self, slot: Arc<Slot>, process: SimProcess, death: Death, end: Instant) {
         let led = process.lane.view().borrow().status.is_leader;
         let drawn = self.strikes(&[&slot], Vec::new());
         self.store.kill(&slot, death);
@@ -372,7 +374,7 @@ impl Driver {
     }
 
     /// Has a lane journal something that does not change what its cashier rings up.
-    async fn fact(&self, process: &Process) -> Option<Seq> {
+    async fn fact(&self, process: &SimProcess) -> Option<Seq> {
         let words = || "failover".to_owned();
         let steps = [
             SaleCommand::NoSale { reason: words() },
@@ -463,7 +465,7 @@ impl Driver {
             return;
         };
         let (records, prices) = goods::new_prices(&mut self.dice, number);
-        let command = Command::Reference {
+        let command = Proposal::Reference {
             author: "manager".to_owned(),
             records,
         };
@@ -471,14 +473,14 @@ impl Driver {
         let asked_us = self.now_us();
         let proposed = process.propose(command).await;
         let answer = match &proposed {
-            Ok(Outcome::Changed { version }) => Some(Answer {
+            Ok(Outcome::Changed { version }) => Some(ChangeAnswer {
                 at_us: self.now_us(),
                 version: version.0,
             }),
             _ => None,
         };
         self.store.record(|history| {
-            history.changed(Change {
+            history.changed(PriceProposal {
                 asked_us,
                 answer,
                 prices,
@@ -497,7 +499,13 @@ impl Driver {
     }
 
     /// What a lane shows once a change made there has reached it is as good as read at the leader.
-    async fn read_prices(&mut self, slot: &Slot, process: &Process, asked_us: u64, version: u64) {
+    async fn read_prices(
+        &mut self,
+        slot: &Slot,
+        process: &SimProcess,
+        asked_us: u64,
+        version: u64,
+    ) {
         let deadline = Instant::now() + SEEN_MAX;
         while slot.runs(process.run) && Instant::now() < deadline {
             let read = process.lane.read(|tables| {

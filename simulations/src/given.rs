@@ -9,21 +9,21 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use catalog::CustomerId;
 use sale::Receipt;
 
-use crate::customers::{Customers, Held, Place, Source};
+use crate::customers::{Customers, JournalEnds, JournalPosition, ReturnSource};
 use crate::goods::{LIMITS, Limit};
 
 /// What a receipt was given of one promotion.
 struct Given {
     promotion: &'static str,
-    place: Place,
+    place: JournalPosition,
     customer: Option<CustomerId>,
     times: i64,
     /// The lines that it was given on, and thousandths of them.
-    goods: Vec<(Source, i64)>,
+    goods: Vec<(ReturnSource, i64)>,
 }
 
 impl Given {
-    fn of(limit: &Limit, receipt: &Receipt, place: Place) -> Option<Given> {
+    fn of(limit: &Limit, receipt: &Receipt, place: JournalPosition) -> Option<Given> {
         let promotion = limit.promotion;
         let parts = receipt.totals.promotions.iter();
         let parts = parts.filter(|part| part.promotion == promotion);
@@ -48,7 +48,7 @@ impl Given {
 
     /// How often it counts at least, where no more than so much of a line came back: what does frees its
     /// share, rounded down.
-    fn counts(&self, back_milli: impl Fn(&Source) -> i64) -> i64 {
+    fn counts(&self, back_milli: impl Fn(&ReturnSource) -> i64) -> i64 {
         let goods = self.goods.iter();
         let back = goods.map(|(of, sold)| back_milli(of).clamp(0, *sold));
         let back: i64 = back.sum();
@@ -76,8 +76,8 @@ impl GivenOut {
     pub fn add(
         &self,
         receipt: &Receipt,
-        place: Place,
-        held: &Held,
+        place: JournalPosition,
+        held: &JournalEnds,
         customers: &Customers,
     ) -> Option<String> {
         let mut all = self.lock();
@@ -112,7 +112,7 @@ mod tests {
     fn given(customer: Option<&str>, times: i64) -> Given {
         Given {
             promotion: LIMITS[0].promotion,
-            place: Place {
+            place: JournalPosition {
                 lane: LaneId([1; 16]),
                 seq: 1,
             },

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    Action, Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item, ItemCode,
-    ItemId, PointsWorth, Record, Role, Selling, Settings, TaxCategory,
+    Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item, ItemCode, ItemId,
+    Permission, PointsWorth, Record, Role, Selling, Settings, TaxCategory,
 };
 use money::{Currency, Money, Rate, Unit};
 
@@ -247,7 +247,7 @@ fn employee(id: &str, name: &str, role: Role) -> Record {
 /// A supervisor voids what a customer has left at the lane.
 fn settings(scenario: &Scenario) -> Settings {
     Settings {
-        permissions: BTreeMap::from([(Action::VoidSale, Role::Supervisor)]),
+        permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,
         account_limit_minor: scenario.every_tender.then_some(OWED_MAX_MINOR),
         ..Settings::default()

@@ -47,6 +47,6 @@ pub mod trace;
 
 pub use accounts::Overpaid;
 pub use checks::Check;
-pub use simulation::{Options, Report, replay, simulate};
-pub use sweep::{Row, Sweep, Swept, sweep};
+pub use simulation::{Options, RunReport, replay, simulate};
+pub use sweep::{Sweep, SweepRow, Swept, sweep};
 pub use timeline::{Happening, Violation};

@@ -12,9 +12,10 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
-use simulations::scenario::{Amount, Scenario};
+use simulations::scenario::{Cents, Scenario};
 use simulations::{
-    Options, Report, Row, Sweep, baskets, mutants, picture, scenario, shrink, simulate, sweep,
+    Options, RunReport, Sweep, SweepRow, baskets, mutants, picture, scenario, shrink, simulate,
+    sweep,
 };
 
 /// A simulation allocates more than it computes.
@@ -348,8 +349,8 @@ fn run(
 }
 
 /// What was given beyond what there was: of what, where and when.
-fn print_overpaid(report: &Report, accepted: &Amount) {
-    let sum = Amount(report.overpaid_minor);
+fn print_overpaid(report: &RunReport, accepted: &Cents) {
+    let sum = Cents(report.overpaid_minor);
     println!("overpaid {sum}; the scenario accepts {accepted}");
     for overpaid in &report.overpaid {
         println!("  {overpaid}");
@@ -360,7 +361,7 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
     let seeds = plan.seeds;
     eprintln!("seeds from {} on", seeds.0);
     let begun = Instant::now();
-    let mut sum = Row::all();
+    let mut sum = SweepRow::all();
     let mut shown = Instant::now();
     let swept = sweep(plan, |report| {
         sum.add(report);
@@ -409,7 +410,7 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         sum.sales,
         sum.lost,
         sum.double,
-        Amount(sum.overpaid_minor),
+        Cents(sum.overpaid_minor),
         sum.false_exceptions,
         sum.failures,
         swept.real_seconds
@@ -421,7 +422,7 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
 }
 
 /// One line on standard error, now and then.
-fn print_progress(sum: &Row, seed: u64, elapsed: Duration) {
+fn print_progress(sum: &SweepRow, seed: u64, elapsed: Duration) {
     let minutes = elapsed.as_secs_f64() / 60.0;
     eprintln!(
         "{:>6} simulations, seed {seed}: {:.1} a minute, {:.2} virtual hours a minute, {} sales, \
@@ -436,7 +437,7 @@ fn print_progress(sum: &Row, seed: u64, elapsed: Duration) {
     );
 }
 
-fn print_row(row: &Row) {
+fn print_row(row: &SweepRow) {
     println!(
         "{:<14} {:>6} {:>8.2} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
         row.scenario,
@@ -449,14 +450,14 @@ fn print_row(row: &Row) {
         row.settled_ms_max,
         row.lost,
         row.double,
-        Amount(row.overpaid_minor).to_string(),
-        Amount(row.overpaid_minor_max).to_string(),
+        Cents(row.overpaid_minor).to_string(),
+        Cents(row.overpaid_minor_max).to_string(),
         row.failures
     );
 }
 
 /// Goes to standard error, so that standard output stays one table or one JSON object.
-fn print_failure(report: &Report) {
+fn print_failure(report: &RunReport) {
     eprintln!("FAILED {} with seed {}", report.scenario, report.seed);
     let left_out = report.timeline.len().saturating_sub(HAPPENINGS_SHOWN);
     if left_out > 0 {

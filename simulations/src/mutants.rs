@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::checks::Check;
 use crate::scenario::{self, Scenario};
-use crate::simulation::{Options, Report, simulate};
+use crate::simulation::{Options, RunReport, simulate};
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug)]
@@ -581,7 +581,7 @@ pub const QUICK: [&str; 8] = [
 
 /// What became of a planted bug.
 #[derive(Clone, Debug, Serialize)]
-pub struct Outcome {
+pub struct MutantResult {
     pub mutant: &'static str,
     pub about: &'static str,
     pub scenario: &'static str,
@@ -624,7 +624,7 @@ impl Mutant {
     }
 
     /// Runs the scenario with the bug planted, seed after seed, until a check sees it.
-    pub fn hunt(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<Outcome> {
+    pub fn hunt(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
         let scenario = self.scenario()?;
         let seeds_max = seeds_max.unwrap_or(self.seeds_max);
         let mut caught = None;
@@ -647,7 +647,7 @@ impl Mutant {
             }
         }
         planted::plant("");
-        Ok(Outcome {
+        Ok(MutantResult {
             mutant: self.name,
             about: self.about,
             scenario: self.scenario,
@@ -658,7 +658,7 @@ impl Mutant {
 }
 
 impl Caught {
-    fn of(report: &Report, seeds: u64) -> Caught {
+    fn of(report: &RunReport, seeds: u64) -> Caught {
         let mut by: Vec<Check> = Vec::new();
         for violation in &report.violations {
             if !by.contains(&violation.check) {

@@ -18,12 +18,12 @@ use futures::future::BoxFuture;
 use hq::{HqStore, SqliteStore};
 use ledger::StoreId;
 use providers::Clock;
-use sync::{HqError, HqLink};
+use sync::{HqLink, HqLinkError};
 use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, ReturnHeld};
 
 use crate::clock::SimClock;
 use crate::disk::{SimDevice, SimDisk, Workers};
-use crate::network::End;
+use crate::network::NetworkEnd;
 use crate::random::Dice;
 use crate::scenario::Range;
 use crate::store::Death;
@@ -252,11 +252,11 @@ impl Office {
         answer
     }
 
-    fn take(&self, batch: HqBatch) -> Result<HqAck, HqError> {
+    fn take(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let heard_ms = self.clock.wall_ms();
         let taken = self.try_books(async |store| store.take(batch, heard_ms).await);
         let taken = taken.ok_or_else(not_there)?;
-        let ack = taken.map_err(|error| HqError::Refused(error.to_string()))?;
+        let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
         self.lock().acknowledged = ack.cursor;
         Ok(ack)
     }
@@ -264,11 +264,11 @@ impl Office {
 
 impl Office {
     /// Publishes; gives the number. After an error it may be published all the same.
-    pub fn publish(&self, publish: HqPublish) -> Result<u64, HqError> {
+    pub fn publish(&self, publish: HqPublish) -> Result<u64, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let asked = self.try_books(async |books| books.publish(publish, now_ms).await);
         let number = asked.ok_or_else(not_there)?;
-        let number = number.map_err(|error| HqError::Refused(error.to_string()))?;
+        let number = number.map_err(|error| HqLinkError::Refused(error.to_string()))?;
         self.lock().published = number;
         Ok(number)
     }
@@ -279,39 +279,39 @@ impl Office {
     }
 
     /// The first publication for a store behind number `after`.
-    fn published(&self, store: StoreId, after: u64) -> Result<Option<HqPublication>, HqError> {
+    fn published(&self, store: StoreId, after: u64) -> Result<Option<HqPublication>, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let asked = self.try_books(async |books| books.published(store, after, now_ms).await);
         let answer = asked.ok_or_else(not_there)?;
-        answer.map_err(|error| HqError::Refused(error.to_string()))
+        answer.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
-    fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
+    fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         let asked = self.try_books(async |books| books.receipt(store, code).await);
         let answer = asked.ok_or_else(not_there)?;
-        answer.map_err(|error| HqError::Refused(error.to_string()))
+        answer.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
-    fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqError> {
+    fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let asked = self.try_books(async |books| books.hold_return(store, keep, now_ms).await);
         let answer = asked.ok_or_else(not_there)?;
-        answer.map_err(|error| HqError::Refused(error.to_string()))
+        answer.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 }
 
-fn not_there() -> HqError {
-    HqError::Unreachable("no process of head office answers".to_owned())
+fn not_there() -> HqLinkError {
+    HqLinkError::Unreachable("no process of head office answers".to_owned())
 }
 
 /// One lane's way to head office.
 pub struct OfficeLink {
     office: Arc<Office>,
-    end: Arc<End>,
+    end: Arc<NetworkEnd>,
 }
 
 impl OfficeLink {
-    pub fn new(office: Arc<Office>, end: Arc<End>) -> OfficeLink {
+    pub fn new(office: Arc<Office>, end: Arc<NetworkEnd>) -> OfficeLink {
         OfficeLink { office, end }
     }
 
@@ -347,17 +347,17 @@ impl OfficeLink {
         tokio::time::sleep(Duration::from_millis(late_ms)).await;
     }
 
-    async fn no_answer(&self) -> HqError {
+    async fn no_answer(&self) -> HqLinkError {
         let wait_ms = {
             let mut inner = self.office.lock();
             inner.dice.between(UNANSWERED_MS.0, UNANSWERED_MS.1)
         };
         tokio::time::sleep(Duration::from_millis(wait_ms)).await;
-        HqError::Unreachable("no answer over the simulated WAN".to_owned())
+        HqLinkError::Unreachable("no answer over the simulated WAN".to_owned())
     }
 
     /// A question travels to head office, which takes its time.
-    async fn asked(&self) -> Result<(), HqError> {
+    async fn asked(&self) -> Result<(), HqLinkError> {
         let wan = self.office.lock().wan;
         if !self.travel(wan.lost_questions_permille).await {
             return Err(self.no_answer().await);
@@ -367,7 +367,7 @@ impl OfficeLink {
     }
 
     /// Its answer travels back.
-    async fn answered<T>(&self, answer: Result<T, HqError>) -> Result<T, HqError> {
+    async fn answered<T>(&self, answer: Result<T, HqLinkError>) -> Result<T, HqLinkError> {
         self.be_late().await;
         let wan = self.office.lock().wan;
         if !self.travel(wan.lost_answers_permille).await {
@@ -379,7 +379,7 @@ impl OfficeLink {
 
 #[async_trait]
 impl HqLink for OfficeLink {
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqError> {
+    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         self.asked().await?;
         self.answered(self.office.take(batch)).await
     }
@@ -388,17 +388,21 @@ impl HqLink for OfficeLink {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqError> {
+    ) -> Result<Option<HqPublication>, HqLinkError> {
         self.asked().await?;
         self.answered(self.office.published(store, after)).await
     }
 
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
+    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         self.asked().await?;
         self.answered(self.office.receipt(store, code)).await
     }
 
-    async fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqError> {
+    async fn hold_return(
+        &self,
+        store: StoreId,
+        keep: HoldReturn,
+    ) -> Result<ReturnHeld, HqLinkError> {
         self.asked().await?;
         self.answered(self.office.hold_return(store, keep)).await
     }

@@ -4,14 +4,14 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Command, Outcome};
+use ledger::{Outcome, Proposal};
 use tokio::time::{Instant, sleep};
 
 use crate::executor::Executor;
 use crate::goods;
 use crate::random::Dice;
 use crate::scenario;
-use crate::store::{Death, Process, Slot, Store};
+use crate::store::{Death, SimProcess, Slot, Store};
 use crate::timeline::Timeline;
 
 /// Long enough for three lanes to become voters.
@@ -44,18 +44,18 @@ where
     });
 }
 
-fn leader(store: &Store) -> (Arc<Slot>, Process) {
+fn leader(store: &Store) -> (Arc<Slot>, SimProcess) {
     store.leader().expect("a lane leads")
 }
 
-fn term(process: &Process) -> u64 {
+fn term(process: &SimProcess) -> u64 {
     process.lane.view().borrow().status.term
 }
 
-async fn change_prices(process: &Process) -> Outcome {
+async fn change_prices(process: &SimProcess) -> Outcome {
     let (records, _) = goods::new_prices(&mut Dice::new(5), 1);
     let author = "manager".to_owned();
-    let change = Command::Reference { author, records };
+    let change = Proposal::Reference { author, records };
     process.propose(change).await.expect("the lanes agree")
 }
 
@@ -77,7 +77,7 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
             sleep(Duration::from_secs(3)).await;
             assert!(!view.borrow().status.is_leader);
             assert_eq!(view.borrow().status.leader.as_ref(), Some(&new.name));
-            let version = |process: &Process| process.lane.view().borrow().status.book_version;
+            let version = |process: &SimProcess| process.lane.view().borrow().status.book_version;
             assert_eq!(version(&old_process), version(&new_process));
         });
     }
@@ -97,7 +97,7 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                 let (_, any) = store.running().pop().expect("lanes run");
                 // It may be the one that dies: then nobody answers.
                 let change = async {
-                    any.propose(Command::Reference {
+                    any.propose(Proposal::Reference {
                         author: "manager".to_owned(),
                         records: goods::new_prices(&mut Dice::new(seed), 1).0,
                     })

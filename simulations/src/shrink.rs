@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use crate::checks::Check;
 use crate::scenario::{FaultPart, Link, Scenario, SpanRange, What, When, Who};
-use crate::simulation::{Options, Report, simulate};
-use crate::timeline::{Marks, Strike};
+use crate::simulation::{Options, RunReport, simulate};
+use crate::timeline::{Strike, TimelineMarks};
 
 /// Faults that a run is written down with.
 const STRIKES_MAX: usize = 200;
@@ -21,7 +21,7 @@ const STRIKES_MAX: usize = 200;
 pub struct Shrunk {
     pub scenario: Scenario,
     /// The last run that failed.
-    pub report: Report,
+    pub report: RunReport,
     /// The check that saw it.
     pub check: Check,
     pub faults_before: usize,
@@ -105,7 +105,7 @@ impl Shrinker<'_> {
     }
 
     /// The report, if the scenario fails in the same way.
-    fn fails(&mut self, scenario: &Scenario) -> anyhow::Result<Option<Report>> {
+    fn fails(&mut self, scenario: &Scenario) -> anyhow::Result<Option<RunReport>> {
         self.runs += 1;
         let report = simulate(scenario, self.seed, Options::default())?;
         let seen = report.violations.iter().any(|v| v.check == self.check);
@@ -114,7 +114,7 @@ impl Shrinker<'_> {
 }
 
 /// The faults of a run, each as a part of a scenario that happens once.
-fn written_down(marks: &Marks, faults: &[FaultPart]) -> Vec<FaultPart> {
+fn written_down(marks: &TimelineMarks, faults: &[FaultPart]) -> Vec<FaultPart> {
     let words: BTreeMap<String, What> = What::ALL.iter().map(|what| (what.word(), *what)).collect();
     let strikes = marks.strikes.iter().take(STRIKES_MAX);
     strikes
@@ -182,7 +182,7 @@ mod tests {
             links: links.to_vec(),
             ..Strike::default()
         };
-        let marks = Marks {
+        let marks = TimelineMarks {
             opened_ms: 4_000,
             lanes_at_opening: 3,
             strikes: vec![
@@ -191,7 +191,7 @@ mod tests {
                 strike("split", &[], &[(1, 2), (2, 1)]),
                 strike("wan-down", &[], &[]),
             ],
-            ..Marks::default()
+            ..TimelineMarks::default()
         };
         let scenario = scenario::named("split-in-two").unwrap().remove(0);
         let text = scenario

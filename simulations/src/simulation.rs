@@ -14,15 +14,15 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::accounts::Overpaid;
 use crate::baskets;
-use crate::cashier::Cashier;
-use crate::checks::{Check, Monitor, Tally, check, off_plan, unsettled};
+use crate::cashier::SimCashier;
+use crate::checks::{Check, Discrepancies, Monitor, check, off_plan, unsettled};
 use crate::executor::Executor;
 use crate::faults::Driver;
 use crate::log;
 use crate::random::Dice;
-use crate::scenario::{Amount, Scenario};
+use crate::scenario::{Cents, Scenario};
 use crate::store::{Counts, Slot, Store};
-use crate::timeline::{Happening, Marks, Timeline, Violation};
+use crate::timeline::{Happening, Timeline, TimelineMarks, Violation};
 use crate::trace::{self, Keep, Trace};
 
 /// How often the running checks look.
@@ -45,7 +45,7 @@ pub struct Options {
 
 /// How a simulation went.
 #[derive(Clone, Debug, Serialize)]
-pub struct Report {
+pub struct RunReport {
     pub scenario: String,
     pub seed: u64,
     /// The file that baskets are shaped by; without one the seed draws them.
@@ -85,7 +85,7 @@ pub struct Report {
     #[serde(skip)]
     pub timeline: Vec<Happening>,
     #[serde(skip)]
-    pub marks: Marks,
+    pub marks: TimelineMarks,
 }
 
 /// The command that runs a simulation again; `scenario` is a name or a file.
@@ -97,7 +97,7 @@ pub fn replay(scenario: &str, seed: u64) -> String {
 }
 
 /// Runs a scenario. Only a simulator that does not work is an error.
-pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Result<Report> {
+pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Result<RunReport> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
@@ -122,7 +122,7 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
         run.run().await
     });
     let trace = trace::end();
-    report.map(|report| Report {
+    report.map(|report| RunReport {
         trace_hash: trace.hash,
         trace_events: trace.events,
         trace,
@@ -155,12 +155,12 @@ struct Run {
 }
 
 impl Run {
-    async fn run(&self) -> anyhow::Result<Report> {
+    async fn run(&self) -> anyhow::Result<RunReport> {
         let (stop_looking, looked) = watch::channel(false);
         let looking = providers::spawn(look(self.store.clone(), looked));
         let created = timeout(CREATE_MAX, self.create()).await;
         let mut settled_after_ms = None;
-        let mut tally = Tally::default();
+        let mut tally = Discrepancies::default();
         match created {
             Ok(Ok(())) => {
                 self.sell().await;
@@ -210,7 +210,7 @@ impl Run {
         let mut cashiers = Vec::new();
         let seat = |cashiers: &mut Vec<JoinHandle<()>>, slot: Arc<Slot>| {
             let dice = self.dice.fork(&format!("cashier of {}", slot.name));
-            let cashier = Cashier::new(self.store.clone(), slot.clone(), dice, closing.clone());
+            let cashier = SimCashier::new(self.store.clone(), slot.clone(), dice, closing.clone());
             cashiers.push(providers::spawn(async move {
                 tokio::select! {
                     biased;
@@ -285,13 +285,13 @@ impl Run {
         }
     }
 
-    async fn check(&self) -> Tally {
+    async fn check(&self) -> Discrepancies {
         match check(&self.store, &self.store.acknowledged()) {
             Ok(tally) => tally,
             Err(error) => {
                 let what = format!("its books cannot be read: {error:#}");
                 self.timeline.violation(Check::HashOfRows, "store", what);
-                Tally::default()
+                Discrepancies::default()
             }
         }
     }
@@ -302,7 +302,7 @@ impl Run {
             self.timeline.violation(Check::ChargedOnce, "store", what);
         }
         let overpaid = self.store.accounts.overpaid();
-        let sum = Amount(overpaid.iter().map(|overpaid| overpaid.minor).sum());
+        let sum = Cents(overpaid.iter().map(|overpaid| overpaid.minor).sum());
         let accepted = self.scenario.expect.overpaid_max;
         for overpaid in overpaid {
             let what = format!("gave {overpaid}");
@@ -333,7 +333,12 @@ impl Run {
         }
     }
 
-    fn report(&self, lanes: usize, settled_after_ms: Option<u64>, tally: Tally) -> Report {
+    fn report(
+        &self,
+        lanes: usize,
+        settled_after_ms: Option<u64>,
+        tally: Discrepancies,
+    ) -> RunReport {
         for panic in PANICS.with_borrow_mut(std::mem::take) {
             self.timeline
                 .violation(Check::NoPanic, "lane", format!("a task panicked: {panic}"));
@@ -349,7 +354,7 @@ impl Run {
             failovers_ms,
             ..
         } = self.store.counts();
-        Report {
+        RunReport {
             scenario: self.scenario.name.clone(),
             seed: self.seed,
             baskets: baskets::file(),

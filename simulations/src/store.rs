@@ -5,7 +5,7 @@
 //! process of the [`Executor`]. It can be killed at any moment, at an await or a disk operation that
 //! was counted down to, with the power of its disk or without; it can be frozen; and its disk fails
 //! as [`SimDevice`] says. Whatever is asked of a lane that may spawn tasks is asked inside its
-//! process ([`Process::propose`] and the like).
+//! process ([`SimProcess::propose`] and the like).
 
 mod again;
 mod sales;
@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use lane::{CardTerminal, Code, Identity, JoinParts, Lane, LaneParts, join, leave_behind};
-use ledger::{Command, LaneId, Outcome, Seq, StoreId};
+use ledger::{LaneId, Outcome, Proposal, Seq, StoreId};
 use providers::{Discovery, PeerId, Providers, SharedDisk};
 use sale::Receipt;
 use sync::HqLink;
@@ -29,7 +29,7 @@ use crate::accounts::Accounts;
 use crate::checks::{Admission, Check, Copied, Gone, History};
 use crate::clock::SimClock;
 use crate::customers::Customers;
-use crate::discovery::Board;
+use crate::discovery::Announcements;
 use crate::disk::{SimDevice, SimDisk, Workers};
 use crate::executor::{Executor, ProcessId};
 use crate::given::GivenOut;
@@ -42,7 +42,7 @@ use crate::terminal::SimTerminal;
 use crate::timeline::Timeline;
 
 use slot::Begun;
-pub use slot::{Process, Slot};
+pub use slot::{SimProcess, Slot};
 
 /// The longest a lane may take to start, alone or not.
 const START_MAX: Duration = Duration::from_secs(5);
@@ -118,7 +118,7 @@ pub struct Store {
     pub fabric: Arc<Fabric>,
     pub office: Arc<Office>,
     pub id: StoreId,
-    board: Arc<Board>,
+    board: Arc<Announcements>,
     executor: Executor,
     dice: Dice,
     pub scenario: Scenario,
@@ -160,7 +160,7 @@ impl Store {
         timeline: Arc<Timeline>,
     ) -> anyhow::Result<Arc<Store>> {
         let fabric = Fabric::new(dice.fork("network"), scenario.network.delay_ms);
-        let board = Board::new(fabric.clone(), dice.fork("discovery"));
+        let board = Announcements::new(fabric.clone(), dice.fork("discovery"));
         let office_clock = SimClock::new(timeline.begun(), 0, 0, Duration::ZERO);
         let office = Office::open(office_clock, (&scenario.wan).into(), dice.fork("wan"));
         let office = office.map_err(|reason| anyhow!("head office did not open: {reason}"))?;
@@ -235,7 +235,7 @@ impl Store {
     }
 
     /// Lanes with a process, and that process.
-    pub fn running(&self) -> Vec<(Arc<Slot>, Process)> {
+    pub fn running(&self) -> Vec<(Arc<Slot>, SimProcess)> {
         let slots = self.slots().into_iter();
         slots
             .filter_map(|slot| slot.process().map(|process| (slot, process)))
@@ -243,8 +243,8 @@ impl Store {
     }
 
     /// The lane that leads, as far as it knows itself; of several the one with the highest term.
-    pub fn leader(&self) -> Option<(Arc<Slot>, Process)> {
-        let term = |process: &Process| {
+    pub fn leader(&self) -> Option<(Arc<Slot>, SimProcess)> {
+        let term = |process: &SimProcess| {
             let view = process.lane.view();
             let status = &view.borrow().status;
             status.is_leader.then_some(status.term)
@@ -354,7 +354,7 @@ impl Store {
         let process = slot
             .process()
             .ok_or_else(|| anyhow!("the first lane did not start"))?;
-        let command = Command::Reference {
+        let command = Proposal::Reference {
             author: "simulation".to_owned(),
             records: goods::everything(&self.scenario),
         };
@@ -497,7 +497,7 @@ impl Store {
                 self.timeline
                     .note(&slot.name, format!("runs, process {run}"));
                 let executor = self.executor.clone();
-                slot.process.send_replace(Some(Process {
+                slot.process.send_replace(Some(SimProcess {
                     lane,
                     run,
                     id,
@@ -628,7 +628,7 @@ impl Store {
     }
 
     /// A new lane joins, invited by `inviter`. Not getting in is no fault where lanes cannot agree.
-    pub async fn join(self: &Arc<Self>, inviter: &(Arc<Slot>, Process)) -> Option<Arc<Slot>> {
+    pub async fn join(self: &Arc<Self>, inviter: &(Arc<Slot>, SimProcess)) -> Option<Arc<Slot>> {
         let (host, process) = inviter;
         let code = match process.invite().await {
             Ok(code) => code,
@@ -646,7 +646,7 @@ impl Store {
     async fn join_as(
         self: &Arc<Self>,
         slot: Arc<Slot>,
-        inviter: &(Arc<Slot>, Process),
+        inviter: &(Arc<Slot>, SimProcess),
         code: Code,
     ) -> Option<Arc<Slot>> {
         let (host, process) = inviter;

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::checks::Check;
 use crate::scenario::Scenario;
-use crate::simulation::{Options, Report, replay, simulate};
+use crate::simulation::{Options, RunReport, replay, simulate};
 use crate::timeline::Violation;
 
 /// A simulation that takes longer than this, by the machine's clock, does not end at all.
@@ -37,7 +37,7 @@ pub struct Sweep {
 
 /// A scenario's part of a sweep.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Row {
+pub struct SweepRow {
     pub scenario: String,
     pub seeds: u64,
     pub virtual_hours: f64,
@@ -55,16 +55,16 @@ pub struct Row {
     pub failures: u64,
 }
 
-impl Row {
+impl SweepRow {
     /// A row for all scenarios together.
-    pub fn all() -> Row {
-        Row {
+    pub fn all() -> SweepRow {
+        SweepRow {
             scenario: "all".to_owned(),
-            ..Row::default()
+            ..SweepRow::default()
         }
     }
 
-    pub fn add(&mut self, report: &Report) {
+    pub fn add(&mut self, report: &RunReport) {
         self.seeds += 1;
         self.virtual_hours += report.virtual_ms as f64 / 3_600_000.0;
         self.sales += report.sales;
@@ -92,8 +92,8 @@ pub struct Swept {
     /// Whether time or a failure ended it before all seeds were run.
     pub cut_short: bool,
     pub real_seconds: f64,
-    pub rows: Vec<Row>,
-    pub failures: Vec<Report>,
+    pub rows: Vec<SweepRow>,
+    pub failures: Vec<RunReport>,
 }
 
 /// What a sweep's threads share.
@@ -133,7 +133,7 @@ impl Work {
     }
 
     /// Errors name the command that shows them again, also where the simulator itself panicked.
-    fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<Report> {
+    fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
         let replay = replay(scenario.called(), seed);
         self.running().push(replay.clone());
         let ended = catch_unwind(AssertUnwindSafe(|| self.report(scenario, seed)));
@@ -142,7 +142,7 @@ impl Work {
         report.with_context(|| format!("again: {replay}"))
     }
 
-    fn report(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<Report> {
+    fn report(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
         let mut report = simulate(scenario, seed, Options::default())?;
         if self.sweep.twice {
             let again = simulate(scenario, seed, Options::default())?;
@@ -162,7 +162,7 @@ impl Work {
 
 /// Runs every seed of every scenario; `each` is told as they end. Ends early after a failure, or
 /// when the time is over; what has begun is brought to its end.
-pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&Report)) -> anyhow::Result<Swept> {
+pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<Swept> {
     let work = Arc::new(Work {
         sweep: sweep.clone(),
         begun: AtomicU64::new(0),
@@ -170,11 +170,11 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&Report)) -> anyhow::Result<Swe
         began_at: Instant::now(),
         running: Mutex::default(),
     });
-    let mut rows: Vec<Row> = Vec::new();
+    let mut rows: Vec<SweepRow> = Vec::new();
     for scenario in &sweep.scenarios {
-        rows.push(Row {
+        rows.push(SweepRow {
             scenario: scenario.name.clone(),
-            ..Row::default()
+            ..SweepRow::default()
         });
     }
     let mut failures = Vec::new();
@@ -219,9 +219,9 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&Report)) -> anyhow::Result<Swe
 
 /// The next report; `None` after the last.
 fn next_report(
-    reports: &Receiver<anyhow::Result<Report>>,
+    reports: &Receiver<anyhow::Result<RunReport>>,
     work: &Work,
-) -> anyhow::Result<Option<Report>> {
+) -> anyhow::Result<Option<RunReport>> {
     match reports.recv_timeout(ENDS_WITHIN) {
         Ok(report) => report.map(Some),
         Err(RecvTimeoutError::Disconnected) => Ok(None),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use devices::nexo::TerminalStyle;
 use futures::future::{BoxFuture, ready};
-use lane::{CardTerminal, Heard};
+use lane::{CardTerminal, TerminalReach};
 use sale::{CardAnswer, CardApproval, CardAsk, CardStored, CardTransaction, CardWork};
 use tokio::time::sleep;
 
@@ -93,7 +93,7 @@ impl CardTerminal for SimTerminal {
     fn ask(
         &self,
         ask: &CardAsk,
-        heard: Heard,
+        heard: TerminalReach,
         _style: TerminalStyle,
     ) -> BoxFuture<'static, CardAnswer> {
         let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
@@ -102,8 +102,8 @@ impl CardTerminal for SimTerminal {
         }
         let mut dice = self.dice.fork(&ask.number.to_string());
         let answer = match heard {
-            Heard::Never => self.carry_out(ask, &mut dice),
-            Heard::Perhaps => CardAnswer::Declined {
+            TerminalReach::Never => self.carry_out(ask, &mut dice),
+            TerminalReach::Perhaps => CardAnswer::Declined {
                 reason: "the terminal was not asked".to_owned(),
             },
         };

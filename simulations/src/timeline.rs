@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::checks::Check;
 use crate::log;
-use crate::trace::{self, Kind};
+use crate::trace::{self, TraceKind};
 
 /// Happenings kept; the later ones of a run that has more are only counted.
 const HAPPENINGS_MAX: usize = 50_000;
@@ -107,7 +107,7 @@ pub struct SaleMark {
 
 /// Everything a picture is drawn from.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Marks {
+pub struct TimelineMarks {
     /// When the store opened for its cashiers.
     pub opened_ms: u64,
     /// Lanes at that moment.
@@ -131,7 +131,7 @@ struct Inner {
     happenings: Vec<Happening>,
     left_out: usize,
     violations: Vec<Violation>,
-    marks: Marks,
+    marks: TimelineMarks,
 }
 
 impl Timeline {
@@ -165,7 +165,7 @@ impl Timeline {
         let what = what.into();
         // The log is there on demand, and must not make another trace of the same run.
         if who != log::WHO {
-            trace::record_text(Kind::Note, &format!("{who} {what}"));
+            trace::record_text(TraceKind::Note, &format!("{who} {what}"));
         }
         let mut inner = self.lock();
         if inner.happenings.len() >= HAPPENINGS_MAX {
@@ -249,7 +249,7 @@ impl Timeline {
         }
     }
 
-    pub fn marks(&self) -> Marks {
+    pub fn marks(&self) -> TimelineMarks {
         self.lock().marks.clone()
     }
 

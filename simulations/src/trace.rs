@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 /// What happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum TraceKind {
     Spawn,
     Poll,
     Frame,
@@ -79,7 +79,7 @@ pub fn end() -> Trace {
 }
 
 /// Adds an event: `fields` to the hash, `text` where text is kept.
-pub fn record(kind: Kind, fields: &[u64], text: impl FnOnce() -> String) {
+pub fn record(kind: TraceKind, fields: &[u64], text: impl FnOnce() -> String) {
     RECORDER.with_borrow_mut(|recorder| {
         let Some(recorder) = recorder else {
             return;
@@ -100,7 +100,7 @@ pub fn record(kind: Kind, fields: &[u64], text: impl FnOnce() -> String) {
 }
 
 /// Adds an event that is text.
-pub fn record_text(kind: Kind, text: &str) {
+pub fn record_text(kind: TraceKind, text: &str) {
     record(kind, &[hash_of(text.as_bytes())], || text.to_owned());
 }
 

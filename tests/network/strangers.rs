@@ -15,7 +15,7 @@ use providers::{Announcement, Discovery, FRAME_BYTES_MAX, Network, Random};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
-use wire::{Answer, Frame};
+use wire::{Frame, LaneResponse};
 
 use crate::dice::Dice;
 use crate::lan::{FIRST_NETWORK, Host};
@@ -377,7 +377,7 @@ async fn refused_at_most(mut stream: Stream, bytes: &[u8]) {
     let length = u32::from_be_bytes(*length) as usize;
     match wire::decode::<Frame>(&frame[..length.min(frame.len())]) {
         Ok(Frame::Answer {
-            answer: Answer::Refused { .. },
+            answer: LaneResponse::Refused { .. },
             ..
         }) => {}
         other => panic!("{bytes:?} was answered with {other:?}"),

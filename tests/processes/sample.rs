@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::LaneView;
-use baskets::{Basket, Habit};
+use baskets::{Habit, ShoppingTrip};
 use catalog::Role;
-use demo::robots::{Cashier, Crew, Pace, Progress, RobotReport, Shoppers, Source, Work};
+use demo::robots::{
+    BasketSource, Crew, Pace, ProgressFile, RobotCashier, RobotReport, Shoppers, Work,
+};
 use demo::sample;
 use devices::nexo::{Behaviour, Simulator};
 use sale::Command;
@@ -55,10 +57,10 @@ fn its_guide_can_be_followed() {
 }
 
 /// The first two shoppers with each habit, who take a few things each.
-fn baskets() -> Vec<Basket> {
+fn baskets() -> Vec<ShoppingTrip> {
     let items = sample::items(sample::text_of("items").as_bytes());
     let shoppers = Shoppers::new(items, sample::customers(), 1).expect("items");
-    let mut chosen: BTreeMap<Habit, Vec<Basket>> = BTreeMap::new();
+    let mut chosen: BTreeMap<Habit, Vec<ShoppingTrip>> = BTreeMap::new();
     for mut basket in (1..=400).map(|number| shoppers.basket(number)) {
         let alike = chosen.entry(basket.habit).or_default();
         if alike.len() < 2 && basket.lines.len() > 1 {
@@ -78,14 +80,15 @@ fn robots_ring_a_mixed_day_up_that_adds_up() {
             with_terminal(&mut store, 2).await,
         ];
         store.wait_together().await;
-        let progress = Progress::open(&store.folder.path().join("robots.jsonl")).expect("a file");
+        let progress =
+            ProgressFile::open(&store.folder.path().join("robots.jsonl")).expect("a file");
         let baskets = baskets();
         let count = baskets.len() as u64;
         assert_eq!(count, 18, "two of each of nine habits");
-        let work = Arc::new(Work::new(Source::Given(baskets), progress));
+        let work = Arc::new(Work::new(BasketSource::Given(baskets), progress));
         let people = sample::people().into_iter();
         let people = people.filter(|person| person.role == Role::Cashier);
-        let cashiers = people.zip(&store.lanes).map(|(person, lane)| Cashier {
+        let cashiers = people.zip(&store.lanes).map(|(person, lane)| RobotCashier {
             folder: lane.folder.clone(),
             lane: person.number.clone(),
             person,

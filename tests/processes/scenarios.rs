@@ -7,7 +7,7 @@ use std::process::Command;
 use api::{LaneView, Mode, Problem};
 use catalog::Settings;
 use sale::{Event, PriceCheck, Refusal, Register, Totals};
-use testkit::scenario::{Scenario, Till, failure, files, run};
+use testkit::scenario::{SaleScript, Till, failure, files, run};
 use testkit::words::command;
 use tokio::runtime::Runtime;
 
@@ -125,7 +125,7 @@ fn run_on_a_lane(
     runtime: &Runtime,
     shop: &Path,
     folder: &Path,
-    scenario: &Scenario,
+    scenario: &SaleScript,
 ) -> Vec<String> {
     let copied = Command::new("cp").arg("-r").args([shop, folder]).status();
     assert!(copied.expect("cp runs").success());

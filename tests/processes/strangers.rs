@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use ledger::{Command, LaneId};
+use ledger::{LaneId, Proposal};
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig};
 use providers::{FrameStream, Network, PeerId, Random, StreamClass};
 use serde_bytes::ByteBuf;
-use wire::{Answer, Ask, Frame, JoinRequest};
+use wire::{Frame, JoinRequest, LaneRequest, LaneResponse};
 
 use crate::common::{LIMIT, Store, plain_items, runtime};
 
@@ -40,20 +40,20 @@ async fn within<T>(what: &str, work: impl Future<Output = T>) -> T {
 }
 
 /// A question of each kind that members ask each other.
-fn members_questions() -> Vec<Ask> {
-    let command = Command::HqCursor { cursor: 0 };
+fn members_questions() -> Vec<LaneRequest> {
+    let command = Proposal::HqCursor { cursor: 0 };
     vec![
-        Ask::Heads,
-        Ask::Contacts { known: Vec::new() },
-        Ask::Copy {
+        LaneRequest::Heads,
+        LaneRequest::Contacts { known: Vec::new() },
+        LaneRequest::Copy {
             entries: Vec::new(),
         },
-        Ask::Propose(ByteBuf::from(command.encode())),
-        Ask::Raft(ByteBuf::from(b"vote for me".to_vec())),
+        LaneRequest::Propose(ByteBuf::from(command.encode())),
+        LaneRequest::Raft(ByteBuf::from(b"vote for me".to_vec())),
     ]
 }
 
-async fn ask(stream: &mut FrameStream, id: u64, ask: Ask) -> Answer {
+async fn ask(stream: &mut FrameStream, id: u64, ask: LaneRequest) -> LaneResponse {
     let frame = wire::encode(&Frame::Ask { id, ask }).expect("a question");
     let sent = stream.sink.send(Bytes::from(frame)).await;
     sent.expect("the stream is open");
@@ -111,7 +111,7 @@ fn a_stranger_gets_nothing_but_refusals() {
         for (id, question) in (1..).zip(members_questions()) {
             let shown = format!("{question:?}");
             let answer = ask(&mut stream, id, question).await;
-            let Answer::Refused { reason } = answer else {
+            let LaneResponse::Refused { reason } = answer else {
                 panic!("{shown}: {answer:?}");
             };
             assert_eq!(reason, "not on this stream", "{shown}");
@@ -123,8 +123,8 @@ fn a_stranger_gets_nothing_but_refusals() {
             lane_name: "Lane 9".to_owned(),
             supports: ledger::CLUSTER_VERSION,
         };
-        let answer = ask(&mut stream, 99, Ask::Join(guess)).await;
-        assert!(matches!(answer, Answer::JoinRefused(_)), "{answer:?}");
+        let answer = ask(&mut stream, 99, LaneRequest::Join(guess)).await;
+        assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
         let garbage = Bytes::from_static(&[0xa7; 300]);
         stream.sink.send(garbage).await.expect("the stream is open");
         let end = within("the end", stream.source.recv()).await;

@@ -63,7 +63,7 @@ fn main() -> Result<(), ui::WindowError> {
         inside.terminal_answers = !has("card-waits");
     });
     let open_s = arguments.iter().find_map(|argument| argument.parse().ok());
-    let connect = |context: ui::Context| -> Box<dyn api::Lane> {
+    let connect = |context: ui::Context| -> Box<dyn api::LanePort> {
         if let Some(open_s) = open_s {
             thread::spawn(move || {
                 thread::sleep(Duration::from_secs(open_s));

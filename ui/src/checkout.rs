@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use api::Lane;
+use api::LanePort;
 use egui::{Context, Ui, ViewportBuilder, ViewportCommand, ViewportId, vec2};
 
 use crate::keys;
@@ -19,7 +19,7 @@ const POLLS_MAX: usize = 64;
 
 pub struct Checkout {
     model: Model,
-    lane: Box<dyn Lane>,
+    lane: Box<dyn LanePort>,
     speaker: Speaker,
     cut: Vec<String>,
     /// The lines of the sale in the last frame; none before the first one.
@@ -29,7 +29,7 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    pub fn new(lane: Box<dyn Lane>, speaker: Speaker) -> Checkout {
+    pub fn new(lane: Box<dyn LanePort>, speaker: Speaker) -> Checkout {
         Checkout {
             model: Model::new(),
             lane,

@@ -156,7 +156,7 @@ pub enum Action {
 
 /// Where somebody is: what the screen asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum Situation {
     Starting,
     /// There is no shop here yet.
     FirstRun,
@@ -172,19 +172,24 @@ pub enum Place {
     Change,
 }
 
-const EVERYWHERE: &[Place] = &[
-    Place::Starting,
-    Place::FirstRun,
-    Place::SignIn,
-    Place::Locked,
-    Place::Question,
-    Place::Panel,
-    Place::Sale,
-    Place::Paying,
-    Place::Change,
+const EVERYWHERE: &[Situation] = &[
+    Situation::Starting,
+    Situation::FirstRun,
+    Situation::SignIn,
+    Situation::Locked,
+    Situation::Question,
+    Situation::Panel,
+    Situation::Sale,
+    Situation::Paying,
+    Situation::Change,
 ];
 /// Where somebody works and nothing has to be answered first.
-const WORK: &[Place] = &[Place::Panel, Place::Sale, Place::Paying, Place::Change];
+const WORK: &[Situation] = &[
+    Situation::Panel,
+    Situation::Sale,
+    Situation::Paying,
+    Situation::Change,
+];
 
 /// Keys that are opened together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -228,7 +233,7 @@ pub struct CommandInfo {
     /// `-digits` behind it.
     pub text: &'static str,
     pub icon: Icon,
-    pub places: &'static [Place],
+    pub places: &'static [Situation],
     pub menus: &'static [Menu],
     /// What it does with what is typed before it, or pressed again: the id of the words for that.
     pub digits: Option<&'static str>,

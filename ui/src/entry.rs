@@ -16,9 +16,9 @@ const BARCODE_DIGITS_MIN: usize = 8;
 
 /// The text being typed. Its `Debug` gives the length only, because it may be a PIN.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Entry(String);
+pub struct EntryText(String);
 
-impl Entry {
+impl EntryText {
     pub fn text(&self) -> &str {
         &self.0
     }
@@ -48,7 +48,7 @@ impl Entry {
     }
 }
 
-impl fmt::Debug for Entry {
+impl fmt::Debug for EntryText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Entry({} characters)", self.0.chars().count())
     }
@@ -56,7 +56,7 @@ impl fmt::Debug for Entry {
 
 /// What a text means where an item is asked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Entered {
+pub enum ItemEntry {
     Nothing,
     /// A quantity without an item yet: `3*`.
     QuantityOnly {
@@ -69,18 +69,18 @@ pub enum Entered {
 }
 
 /// Reads `code`, `3*code`, `0.455*code`, and `3 x code` with a space on either side of the x.
-pub fn parse(text: &str) -> Entered {
+pub fn parse(text: &str) -> ItemEntry {
     let text = text.trim();
     if text.is_empty() {
-        return Entered::Nothing;
+        return ItemEntry::Nothing;
     }
     let (quantity, code) = match split_times(text) {
         Some((quantity, code)) => (Some(quantity), code),
         None => (None, text),
     };
     match (quantity, code.is_empty()) {
-        (Some(quantity), true) => Entered::QuantityOnly { quantity },
-        (quantity, _) => Entered::Code {
+        (Some(quantity), true) => ItemEntry::QuantityOnly { quantity },
+        (quantity, _) => ItemEntry::Code {
             code: code.to_owned(),
             quantity,
         },
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn quantities_are_read_in_front_of_a_code() {
         let check = |text: &str, quantity: Option<&str>, code: &str| {
-            let expected = Entered::Code {
+            let expected = ItemEntry::Code {
                 code: code.to_owned(),
                 quantity: quantity.map(str::to_owned),
             };
@@ -136,8 +136,8 @@ mod tests {
         check("*4011", None, "*4011");
         check("1.2.3*4011", None, "1.2.3*4011");
         check("4006381333931", None, "4006381333931");
-        assert_eq!(parse("  "), Entered::Nothing);
-        let three = Entered::QuantityOnly {
+        assert_eq!(parse("  "), ItemEntry::Nothing);
+        let three = ItemEntry::QuantityOnly {
             quantity: "3".to_owned(),
         };
         assert_eq!(parse("3*"), three);
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn what_is_typed_is_bounded_and_secret() {
-        let mut entry = Entry::default();
+        let mut entry = EntryText::default();
         entry.push("12\u{8}34\n");
         assert_eq!(entry.text(), "1234");
         assert_eq!(format!("{entry:?}"), "Entry(4 characters)");

@@ -814,7 +814,7 @@ fn some(values: &[String], place: usize) -> Option<String> {
 /// `3*code` as its parts.
 fn with_quantity(typed: &str) -> (Option<String>, String) {
     match crate::entry::parse(typed) {
-        crate::entry::Entered::Code { code, quantity } => (quantity, code),
+        crate::entry::ItemEntry::Code { code, quantity } => (quantity, code),
         _ => (None, typed.to_owned()),
     }
 }

@@ -11,15 +11,17 @@ use crate::message::Message;
 
 /// What an event means.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Input {
+pub enum KeyInput {
     Text(String),
     Key(Key),
 }
 
 /// Reads one event; text with line ends, as a pasted list has them, becomes several inputs.
-pub fn inputs(event: &Event) -> Vec<Input> {
+pub fn inputs(event: &Event) -> Vec<KeyInput> {
     match event {
-        Event::Text(text) | Event::Ime(ImeEvent::Commit(text)) => vec![Input::Text(text.clone())],
+        Event::Text(text) | Event::Ime(ImeEvent::Commit(text)) => {
+            vec![KeyInput::Text(text.clone())]
+        }
         Event::Paste(text) => pasted(text),
         Event::Key {
             key,
@@ -33,26 +35,26 @@ pub fn inputs(event: &Event) -> Vec<Input> {
                 false => key_of(*key),
             };
             let key = key.filter(|key| !*repeat || may_repeat(*key));
-            key.map(Input::Key).into_iter().collect()
+            key.map(KeyInput::Key).into_iter().collect()
         }
         _ => Vec::new(),
     }
 }
 
 /// What an input means.
-pub fn message(input: Input) -> Option<Message> {
+pub fn message(input: KeyInput) -> Option<Message> {
     match input {
-        Input::Text(text) => Some(Message::Typed(text)),
-        Input::Key(key) => action_for(key).map(Message::Do),
+        KeyInput::Text(text) => Some(Message::Typed(text)),
+        KeyInput::Key(key) => action_for(key).map(Message::Do),
     }
 }
 
-fn pasted(text: &str) -> Vec<Input> {
+fn pasted(text: &str) -> Vec<KeyInput> {
     let mut inputs = Vec::new();
     for line in text.split_inclusive('\n') {
-        inputs.push(Input::Text(line.trim_end().to_owned()));
+        inputs.push(KeyInput::Text(line.trim_end().to_owned()));
         if line.ends_with('\n') {
-            inputs.push(Input::Key(Key::Enter));
+            inputs.push(KeyInput::Key(Key::Enter));
         }
     }
     inputs
@@ -130,34 +132,34 @@ mod tests {
 
     #[test]
     fn events_become_inputs() {
-        let check = |event: Event, expected: &[Input]| assert_eq!(inputs(&event), expected);
-        let text = |text: &str| Input::Text(text.to_owned());
+        let check = |event: Event, expected: &[KeyInput]| assert_eq!(inputs(&event), expected);
+        let text = |text: &str| KeyInput::Text(text.to_owned());
         let none = Modifiers::NONE;
         check(Event::Text("4".to_owned()), &[text("4")]);
         check(
             press(egui::Key::Enter, false, none),
-            &[Input::Key(Key::Enter)],
+            &[KeyInput::Key(Key::Enter)],
         );
         check(press(egui::Key::Enter, true, none), &[]);
         check(press(egui::Key::F12, true, none), &[]);
         check(
             press(egui::Key::F12, false, none),
-            &[Input::Key(Key::F(12))],
+            &[KeyInput::Key(Key::F(12))],
         );
         check(
             press(egui::Key::ArrowUp, true, none),
-            &[Input::Key(Key::Up)],
+            &[KeyInput::Key(Key::Up)],
         );
         check(press(egui::Key::F4, false, Modifiers::ALT), &[]);
         check(
             press(egui::Key::L, false, Modifiers::COMMAND),
-            &[Input::Key(Key::Ctrl('L'))],
+            &[KeyInput::Key(Key::Ctrl('L'))],
         );
         check(press(egui::Key::J, false, Modifiers::COMMAND), &[]);
         check(press(egui::Key::A, false, none), &[]);
         check(
             Event::Paste("12\n34".to_owned()),
-            &[text("12"), Input::Key(Key::Enter), text("34")],
+            &[text("12"), KeyInput::Key(Key::Enter), text("34")],
         );
     }
 }

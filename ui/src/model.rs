@@ -10,8 +10,8 @@ use devices::{PrintKind, ReceiptStyle, document, text_of};
 use money::{Money, Unit};
 use sale::{ApprovalAsked, CardOpen, Cart, CartPhase, Command, Line, LocalTime, Pin, Receipt};
 
-use crate::commands::{Action, Place};
-use crate::entry::Entry;
+use crate::commands::{Action, Situation};
+use crate::entry::EntryText;
 use crate::form::Form;
 use crate::message::{Effect, Message};
 use crate::panel::{ListOf, Panel};
@@ -203,7 +203,7 @@ pub struct Model {
     pub view_at_ms: u64,
     /// Milliseconds since the window opened.
     pub clock_ms: u64,
-    pub entry: Entry,
+    pub entry: EntryText,
     /// The number of who is signing in, once it was entered; the PIN is being typed then.
     pub signing_in: Option<String>,
     /// Who signed in here since the window opened: number and name, the last one first.
@@ -345,18 +345,18 @@ impl Model {
     }
 
     /// Where the cashier is: the topmost thing that takes input.
-    pub fn place(&self) -> Place {
+    pub fn place(&self) -> Situation {
         match &self.view {
-            _ if self.opening.is_some() && !self.panels.is_empty() => Place::FirstRun,
-            _ if self.opening.is_some() => Place::Starting,
-            None => Place::Starting,
-            Some(_) if !self.signed_in() => Place::SignIn,
-            Some(_) if self.locked => Place::Locked,
-            Some(_) if self.question.is_some() => Place::Question,
-            Some(_) if !self.panels.is_empty() => Place::Panel,
-            Some(_) if self.receipt.is_some() => Place::Change,
-            Some(_) if self.is_paying() => Place::Paying,
-            Some(_) => Place::Sale,
+            _ if self.opening.is_some() && !self.panels.is_empty() => Situation::FirstRun,
+            _ if self.opening.is_some() => Situation::Starting,
+            None => Situation::Starting,
+            Some(_) if !self.signed_in() => Situation::SignIn,
+            Some(_) if self.locked => Situation::Locked,
+            Some(_) if self.question.is_some() => Situation::Question,
+            Some(_) if !self.panels.is_empty() => Situation::Panel,
+            Some(_) if self.receipt.is_some() => Situation::Change,
+            Some(_) if self.is_paying() => Situation::Paying,
+            Some(_) => Situation::Sale,
         }
     }
 

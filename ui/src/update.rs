@@ -15,7 +15,7 @@ mod replies;
 use api::{Query, Ticket};
 use sale::{Command, Refusal};
 
-use crate::commands::{Action, Place, info};
+use crate::commands::{Action, Situation, info};
 use crate::form::{FieldKind, Form, Purpose};
 use crate::message::{Effect, Message, Sound};
 use crate::model::{Job, Model, Notice, NoticeKind, OUTBOX_MAX, PEOPLE_MAX, Queued, Sent};
@@ -70,7 +70,7 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
 }
 
 /// What is open in the place of the tiles, and how far it is answered.
-fn stands_there(model: &Model) -> ((Place, usize), usize) {
+fn stands_there(model: &Model) -> ((Situation, usize), usize) {
     let answers = match model.panels.last() {
         Some(Panel::Form(form)) => form.values.len(),
         _ => 0,
@@ -229,7 +229,7 @@ fn refuse(model: &mut Model, refusal: &Refusal) {
 }
 
 fn typed(model: &mut Model, text: &str) {
-    if model.place() == Place::Starting {
+    if model.place() == Situation::Starting {
         return;
     }
     model.confirm = None;
@@ -251,9 +251,9 @@ fn pressed(model: &mut Model, action: Action) {
     let place = model.place();
     if !info(action).places.contains(&place) {
         let why = match place {
-            Place::Starting | Place::FirstRun => return,
-            Place::SignIn => "not-signed-in",
-            Place::Locked => "not-locked",
+            Situation::Starting | Situation::FirstRun => return,
+            Situation::SignIn => "not-signed-in",
+            Situation::Locked => "not-locked",
             _ => "not-answered",
         };
         let message = model.say(why);
@@ -315,11 +315,11 @@ fn back(model: &mut Model) {
         return lists::look(model);
     }
     match place {
-        Place::Starting | Place::Locked => {}
-        Place::FirstRun => first_run::back(model),
-        Place::SignIn => model.signing_in = None,
-        Place::Question => leave_out(model),
-        Place::Panel => {
+        Situation::Starting | Situation::Locked => {}
+        Situation::FirstRun => first_run::back(model),
+        Situation::SignIn => model.signing_in = None,
+        Situation::Question => leave_out(model),
+        Situation::Panel => {
             if let Some(Panel::Form(form)) = model.panels.last_mut()
                 && form.values.pop().is_some()
             {
@@ -328,9 +328,9 @@ fn back(model: &mut Model) {
             }
             model.panels.pop();
         }
-        Place::Change => enter::next_customer(model),
-        Place::Paying => pay::back(model),
-        Place::Sale => back_in_sale(model),
+        Situation::Change => enter::next_customer(model),
+        Situation::Paying => pay::back(model),
+        Situation::Sale => back_in_sale(model),
     }
 }
 

@@ -22,7 +22,7 @@ use std::cell::RefCell;
 
 use egui::{Align2, Ui};
 
-use crate::commands::Place;
+use crate::commands::Situation;
 use crate::message::Message;
 use crate::model::Model;
 use crate::theme;
@@ -40,7 +40,7 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
     bar::show(c, &places);
     match model.place() {
         _ if model.opening.is_some() => first_run::show(c, places.body),
-        Place::Starting => {
+        Situation::Starting => {
             let words = c.say("starting");
             let color = c.look.ink_soft;
             c.label(
@@ -51,8 +51,8 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
                 color,
             );
         }
-        Place::SignIn | Place::Locked => sign_in::show(c, places.body),
-        Place::Change => change::show(c, places.body),
+        Situation::SignIn | Situation::Locked => sign_in::show(c, places.body),
+        Situation::Change => change::show(c, places.body),
         _ => {
             cart::show(c, &places);
             keys::show(c, &places);

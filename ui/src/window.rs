@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use api::Lane;
+use api::LanePort;
 use eframe::{App, CreationContext, Frame, NativeOptions};
 use egui::{Context, Event, Id, Ui, ViewportBuilder, ViewportCommand, vec2};
 use egui_system_font_provider::SystemFontProvider;
@@ -74,13 +74,13 @@ fn reason(error: &str) -> String {
 /// most once.
 ///
 /// `make_lane` gets the window's context and keeps a clone: the lane calls
-/// `context.request_repaint()` from any thread whenever [`Lane::poll`] has something new, because
+/// `context.request_repaint()` from any thread whenever [`LanePort::poll`] has something new, because
 /// the window sleeps otherwise; and whoever wants the window closed calls [`close`] with it.
 /// `shown` is called when the first frame is on the screen; as long as it answers something, also whenever a sale is
 /// there with another number of lines. What it answers is typed.
 pub fn run(
     options: WindowOptions,
-    make_lane: impl FnOnce(Context) -> Box<dyn Lane>,
+    make_lane: impl FnOnce(Context) -> Box<dyn LanePort>,
     shown: impl FnMut(&Context, usize) -> Option<Vec<Event>> + 'static,
 ) -> Result<(), WindowError> {
     let viewport = ViewportBuilder::default()

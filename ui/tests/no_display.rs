@@ -4,14 +4,14 @@
 
 use std::process::{self, ExitCode};
 
-use api::{Lane, Query, Ticket, Update};
+use api::{LanePort, Query, Ticket, Update};
 use sale::Command;
 use ui::{WindowError, WindowOptions};
 
 /// No window, so nobody asks this lane anything.
 struct Silent;
 
-impl Lane for Silent {
+impl LanePort for Silent {
     fn submit(&mut self, _: Ticket, _: Command) {}
 
     fn ask(&mut self, _: Ticket, _: Query) {}

@@ -92,7 +92,7 @@ pub enum Update {
 }
 
 /// A lane as its window sees it. No call blocks.
-pub trait Lane {
+pub trait LanePort {
     /// Sends a command; its answer comes as an [`Update::Answer`] with the same ticket.
     fn submit(&mut self, ticket: Ticket, command: Command);
     /// Asks something; the answer comes as an [`Update::Reply`] with the same ticket.

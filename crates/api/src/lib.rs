@@ -9,7 +9,7 @@ mod status;
 mod view;
 
 pub use address::{API_FILE, ApiAddress, TOKEN_FILE};
-pub use lane::{Answer, CommandRequest, Done, Lane, Problem, Ticket, Update};
+pub use lane::{Answer, CommandRequest, Done, LanePort, Problem, Ticket, Update};
 pub use query::{
     CustomerFound, CustomerKnown, FirstGoods, FirstRun, ItemFound, LineLeft, Paper,
     PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft, price_with_unit,

@@ -20,7 +20,7 @@ pub enum Query {
     Items {
         words: String,
     },
-    /// FirstGoods without a barcode, for the keys of a window: a few of each department.
+    /// Goods without a barcode, for the keys of a window: a few of each department.
     Tiles,
     /// Customers who are found by a number, a telephone number, an e-mail address or a name.
     Customers {

@@ -25,8 +25,8 @@ use storage::{OfflineJournal, OfflineState};
 mod poslog;
 mod table;
 
-use poslog::{Place, PosLog};
-use table::Table;
+use poslog::{PosLog, Workstation};
+use table::CsvTable;
 
 /// Entries read at a time, and their bytes.
 const PAGE_ENTRIES: usize = 1_000;
@@ -459,7 +459,7 @@ fn write_table(
     entries: &Entries<'_>,
     day: Option<&BusinessDay>,
 ) -> anyhow::Result<Count> {
-    let mut table = Table::begin(out).map_err(io::Error::from)?;
+    let mut table = CsvTable::begin(out).map_err(io::Error::from)?;
     let count = entries.events(day, |happened| {
         let written = table.event(happened);
         Ok(written.map_err(io::Error::from)?)
@@ -476,7 +476,7 @@ fn write_poslog(
 ) -> anyhow::Result<Count> {
     let mut log = PosLog::begin(out)?;
     let count = entries.events(day, |happened| {
-        let place = Place {
+        let place = Workstation {
             store: &store.number,
             store_name: &store.name,
             lane: happened.lane,

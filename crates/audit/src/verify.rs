@@ -29,13 +29,13 @@ use clap::Args;
 use ledger::Tables;
 use storage::{OfflineJournal, OfflineState};
 
-use applied::Applied;
+use applied::StateSummary;
 use audit::{Audit, STATE_REMEDY};
-use findings::Check;
+use findings::AuditCheck;
 pub use findings::Findings;
 use folders::LaneFolder;
 use head_office::HeadOffice;
-use union::Store;
+use union::StoreActivity;
 
 #[derive(Debug, Args)]
 pub struct VerifyArgs {
@@ -75,8 +75,8 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     audit.note_unnamed_lanes();
     if let Some(hq) = &hq {
         let store = match lanes.iter().any(LaneFolder::may_be_running) {
-            true => Store::Running,
-            false => Store::Stopped,
+            true => StoreActivity::Running,
+            false => StoreActivity::Stopped,
         };
         answers(&mut audit, hq, |audit, hq| union::check(audit, hq, store));
     }
@@ -95,7 +95,7 @@ fn answers(
         let message = format!("Head office could not be checked: {error:#}.");
         audit
             .findings
-            .problem(Check::HeadOffice, hq.name(), message);
+            .problem(AuditCheck::HeadOffice, hq.name(), message);
     }
     asked.is_ok()
 }
@@ -110,15 +110,15 @@ fn check_states(audit: &mut Audit, lanes: &[LaneFolder]) {
             Ok(state) => opened.push((place, state)),
             Err(error) => audit
                 .findings
-                .problem(Check::Files, &place, format!("{error}.")),
+                .problem(AuditCheck::Files, &place, format!("{error}.")),
         }
     }
-    let mut states: Vec<(Applied, &dyn Tables)> = Vec::new();
+    let mut states: Vec<(StateSummary, &dyn Tables)> = Vec::new();
     for (place, state) in &opened {
         match applied::check(audit, place, state.tables()) {
             Ok(applied) => states.push((applied, state.tables())),
             Err(error) => audit.findings.problem(
-                Check::AppliedEntries,
+                AuditCheck::AppliedEntries,
                 place,
                 format!("{error}. {STATE_REMEDY}"),
             ),
@@ -144,7 +144,7 @@ fn check_journals(audit: &mut Audit, lanes: &[LaneFolder]) {
         if let Err(error) = checked {
             audit
                 .findings
-                .problem(Check::Files, &place, format!("{error}."));
+                .problem(AuditCheck::Files, &place, format!("{error}."));
         }
     }
 }

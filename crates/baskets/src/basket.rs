@@ -4,11 +4,11 @@ use money::Money;
 
 /// What a customer carries to the lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Basket {
+pub struct ShoppingTrip {
     /// Unique among the baskets that are ever rung up on a lane; the receipt's reference.
     pub id: String,
     pub customer: Option<String>,
-    pub lines: Vec<BasketLine>,
+    pub lines: Vec<TripLine>,
     pub habit: Habit,
 }
 
@@ -37,26 +37,26 @@ pub enum Habit {
 
 /// A line of a basket.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BasketLine {
+pub struct TripLine {
     pub code: String,
-    pub quantity: Amount,
+    pub quantity: LineAmount,
     /// What the whole line costs, where that is known; what the lane says otherwise.
     pub extended: Option<Money>,
 }
 
-impl BasketLine {
+impl TripLine {
     /// How many pieces; `None` for what is weighed.
     pub fn pieces(&self) -> Option<u32> {
         match &self.quantity {
-            Amount::Pieces(pieces) => Some(*pieces),
-            Amount::Weighed(_) | Amount::OnTheLabel => None,
+            LineAmount::Pieces(pieces) => Some(*pieces),
+            LineAmount::Weighed(_) | LineAmount::OnTheLabel => None,
         }
     }
 }
 
 /// How much of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Amount {
+pub enum LineAmount {
     /// At least one.
     Pieces(u32),
     /// Kilograms as a scale says them, such as `0.455`.
@@ -74,10 +74,10 @@ pub struct Ring {
     pub unit_price: Option<Money>,
 }
 
-impl Basket {
+impl ShoppingTrip {
     /// What to scan, in order.
     pub fn rings(&self) -> Vec<Ring> {
-        self.lines.iter().flat_map(BasketLine::rings).collect()
+        self.lines.iter().flat_map(TripLine::rings).collect()
     }
 
     /// What the lines come to where all of them say it.
@@ -88,7 +88,7 @@ impl Basket {
     }
 }
 
-impl BasketLine {
+impl TripLine {
     /// The line as scans. An amount that its pieces do not divide becomes two scans whose prices
     /// differ by one minor unit, so that their sum is exact.
     fn rings(&self) -> Vec<Ring> {
@@ -98,16 +98,16 @@ impl BasketLine {
             unit_price,
         };
         match (&self.quantity, self.extended) {
-            (Amount::Pieces(pieces), Some(extended)) => {
+            (LineAmount::Pieces(pieces), Some(extended)) => {
                 let split = split(i64::from(*pieces), extended);
                 let rings = split
                     .into_iter()
                     .map(|(pieces, unit_price)| ring(Some(pieces.to_string()), Some(unit_price)));
                 rings.collect()
             }
-            (Amount::Pieces(pieces), None) => vec![ring(Some(pieces.to_string()), None)],
-            (Amount::Weighed(kilograms), _) => vec![ring(Some(kilograms.clone()), None)],
-            (Amount::OnTheLabel, _) => vec![ring(None, None)],
+            (LineAmount::Pieces(pieces), None) => vec![ring(Some(pieces.to_string()), None)],
+            (LineAmount::Weighed(kilograms), _) => vec![ring(Some(kilograms.clone()), None)],
+            (LineAmount::OnTheLabel, _) => vec![ring(None, None)],
         }
     }
 }
@@ -131,9 +131,9 @@ mod tests {
 
     fn check_split(pieces: u32, extended: &str, expected: &[(&str, &str)]) {
         let extended = Money::parse(extended, Currency::USD).unwrap();
-        let line = BasketLine {
+        let line = TripLine {
             code: "1".to_owned(),
-            quantity: Amount::Pieces(pieces),
+            quantity: LineAmount::Pieces(pieces),
             extended: Some(extended),
         };
         let rings = line.rings();
@@ -169,13 +169,13 @@ mod tests {
 
     #[test]
     fn what_a_basket_comes_to_is_known_only_with_every_line() {
-        let line = |extended: Option<i64>| BasketLine {
+        let line = |extended: Option<i64>| TripLine {
             code: "1".to_owned(),
-            quantity: Amount::Pieces(2),
+            quantity: LineAmount::Pieces(2),
             extended: extended.map(|minor| Money::from_minor(minor, Currency::USD)),
         };
         let check = |lines: &[Option<i64>], expected: Option<i64>| {
-            let basket = Basket {
+            let basket = ShoppingTrip {
                 id: "b".to_owned(),
                 customer: None,
                 lines: lines.iter().map(|extended| line(*extended)).collect(),

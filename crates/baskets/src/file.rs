@@ -12,7 +12,7 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use flate2::read::MultiGzDecoder;
 use money::{Currency, Money};
 
-use crate::basket::{Amount, Basket, BasketLine, Habit};
+use crate::basket::{Habit, LineAmount, ShoppingTrip, TripLine};
 
 /// The most pieces one line may have; more is a slip or a fuel pump.
 const PIECES_MAX: u32 = 1000;
@@ -30,7 +30,7 @@ const COLUMNS: [&str; 5] = [
 /// The baskets of a file, in the order in which their first lines stand there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BasketFile {
-    pub baskets: Vec<Basket>,
+    pub baskets: Vec<ShoppingTrip>,
     /// What all lines come to.
     pub expected: Money,
     /// Lines in all baskets.
@@ -72,7 +72,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
         .map_err(|error| vec![unreadable(1, &error)])?;
     let columns = columns(header).map_err(|problem| vec![problem])?;
 
-    let mut baskets: Vec<Basket> = Vec::new();
+    let mut baskets: Vec<ShoppingTrip> = Vec::new();
     let mut places: BTreeMap<String, usize> = BTreeMap::new();
     let mut problems = Vec::new();
     for row in rows.records() {
@@ -87,7 +87,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
             Ok((id, line)) => {
                 let place = *places.entry(id.clone()).or_insert(baskets.len());
                 if place == baskets.len() {
-                    baskets.push(Basket {
+                    baskets.push(ShoppingTrip {
                         id,
                         customer: None,
                         lines: Vec::new(),
@@ -110,7 +110,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
         true => Ok(BasketFile {
             expected: baskets
                 .iter()
-                .filter_map(Basket::expected)
+                .filter_map(ShoppingTrip::expected)
                 .fold(Money::zero(currency), |sum, amount| sum + amount),
             lines: baskets.iter().map(|basket| basket.lines.len()).sum(),
             baskets,
@@ -150,7 +150,7 @@ fn line(
     row: &StringRecord,
     columns: &[usize; COLUMNS.len()],
     currency: Currency,
-) -> Result<(String, BasketLine), FileProblem> {
+) -> Result<(String, TripLine), FileProblem> {
     let at = row.position().map_or(0, csv::Position::line);
     let problem = |column: usize, message: String| FileProblem {
         row: at,
@@ -182,9 +182,9 @@ fn line(
             format!("the line comes to {extended}, below zero"),
         ));
     }
-    let line = BasketLine {
+    let line = TripLine {
         code: text(1).to_owned(),
-        quantity: Amount::Pieces(pieces),
+        quantity: LineAmount::Pieces(pieces),
         extended: Some(extended),
     };
     Ok((text(0).to_owned(), line))

@@ -3,5 +3,5 @@
 mod basket;
 mod file;
 
-pub use basket::{Amount, Basket, BasketLine, Habit, Ring};
+pub use basket::{Habit, LineAmount, Ring, ShoppingTrip, TripLine};
 pub use file::{BasketFile, FileProblem, read_baskets};

@@ -31,7 +31,7 @@ pub use people::{Employee, EmployeeId, Role, RoleLimits};
 pub use record::{BookVersion, Recall, Record, Reference};
 pub use scan::{CodeRules, CouponCode, Marks, ScannedCode, ScannedItem};
 pub use settings::{
-    Action, ForeignRate, OfflineCards, PartReturns, PastBestBefore, PointsWorth, Settings,
+    ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth, Settings,
     TaxRounding, UnreceiptedReturns, plain_brand,
 };
 pub use tender_rule::TenderRule;

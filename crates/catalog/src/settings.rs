@@ -50,7 +50,7 @@ pub struct Settings {
     /// Who may do what, where it differs from the default.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "permissions")]
-    pub permissions: BTreeMap<Action, Role>,
+    pub permissions: BTreeMap<Permission, Role>,
     /// How much each role may do at once, where there are limits.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub role_limits: BTreeMap<Role, RoleLimits>,
@@ -407,11 +407,11 @@ impl Default for Settings {
 /// Every action, with the role that it needs by default.
 fn permissions(generator: &mut SchemaGenerator) -> Schema {
     let role = generator.subschema_for::<Role>();
-    let actions = Action::json_schema(generator);
+    let actions = Permission::json_schema(generator);
     let actions = actions.get("oneOf").and_then(Value::as_array);
     let mut properties = Map::new();
     for about in actions.into_iter().flatten() {
-        if let Ok(action) = Action::deserialize(&about["const"]) {
+        if let Ok(action) = Permission::deserialize(&about["const"]) {
             let mut needs = role.clone();
             needs.insert("default".to_owned(), json!(action.default_role()));
             needs.insert("description".to_owned(), about["description"].clone());
@@ -429,7 +429,7 @@ impl Settings {
     }
 
     /// The role that an action needs in this store.
-    pub fn role_for(&self, action: Action) -> Role {
+    pub fn role_for(&self, action: Permission) -> Role {
         let set = self.permissions.get(&action).copied();
         set.unwrap_or_else(|| action.default_role())
     }
@@ -440,7 +440,7 @@ impl Settings {
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub enum Action {
+pub enum Permission {
     /// Changing how much a line sells.
     ChangeQuantity,
     /// Overriding the price of a line.
@@ -513,45 +513,45 @@ pub enum Action {
     LeaveCard,
 }
 
-impl Action {
+impl Permission {
     /// The role that is needed unless the settings say otherwise.
     pub fn default_role(self) -> Role {
         match self {
-            Action::ChangeQuantity
-            | Action::VoidLine
-            | Action::VoidSale
-            | Action::Suspend
-            | Action::Resume
-            | Action::OpenDrawer
-            | Action::EditCustomer
-            | Action::ReturnEmpties
-            | Action::Drop
-            | Action::CountDrawer => Role::Cashier,
-            Action::OverridePrice
-            | Action::OverrideTax
-            | Action::OpenDay
-            | Action::AssignDrawer
-            | Action::NoSale
-            | Action::PayIn
-            | Action::PayOut
-            | Action::ReportX
-            | Action::Return
-            | Action::VoidReceipt
-            | Action::TakeCheque
-            | Action::ReceiveStock
-            | Action::CountStock
-            | Action::TransferStock
-            | Action::MergeCustomers
-            | Action::Train
-            | Action::LeaveCard => Role::Supervisor,
-            Action::CloseDay
-            | Action::CloseStore
-            | Action::ReportZ
-            | Action::ReturnUnreceipted
-            | Action::RefundOtherwise
-            | Action::GrantCustomer
-            | Action::EraseCustomer
-            | Action::AdjustStock => Role::Manager,
+            Permission::ChangeQuantity
+            | Permission::VoidLine
+            | Permission::VoidSale
+            | Permission::Suspend
+            | Permission::Resume
+            | Permission::OpenDrawer
+            | Permission::EditCustomer
+            | Permission::ReturnEmpties
+            | Permission::Drop
+            | Permission::CountDrawer => Role::Cashier,
+            Permission::OverridePrice
+            | Permission::OverrideTax
+            | Permission::OpenDay
+            | Permission::AssignDrawer
+            | Permission::NoSale
+            | Permission::PayIn
+            | Permission::PayOut
+            | Permission::ReportX
+            | Permission::Return
+            | Permission::VoidReceipt
+            | Permission::TakeCheque
+            | Permission::ReceiveStock
+            | Permission::CountStock
+            | Permission::TransferStock
+            | Permission::MergeCustomers
+            | Permission::Train
+            | Permission::LeaveCard => Role::Supervisor,
+            Permission::CloseDay
+            | Permission::CloseStore
+            | Permission::ReportZ
+            | Permission::ReturnUnreceipted
+            | Permission::RefundOtherwise
+            | Permission::GrantCustomer
+            | Permission::EraseCustomer
+            | Permission::AdjustStock => Role::Manager,
         }
     }
 }
@@ -644,10 +644,13 @@ mod tests {
     #[test]
     fn every_action_needs_a_role() {
         let mut settings = Settings::default();
-        assert_eq!(settings.role_for(Action::OverridePrice), Role::Supervisor);
+        assert_eq!(
+            settings.role_for(Permission::OverridePrice),
+            Role::Supervisor
+        );
         settings
             .permissions
-            .insert(Action::OverridePrice, Role::Cashier);
-        assert_eq!(settings.role_for(Action::OverridePrice), Role::Cashier);
+            .insert(Permission::OverridePrice, Role::Cashier);
+        assert_eq!(settings.role_for(Permission::OverridePrice), Role::Cashier);
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use boon::{Compiler, Schemas};
-use catalog::{Action, Role, Settings};
+use catalog::{Permission, Role, Settings};
 use serde_json::Value;
 
 const REFERENCE: &str = include_str!("../SETTINGS.md");
@@ -28,8 +28,8 @@ fn it_has_the_defaults() {
     assert_eq!(said, Settings::default());
     let defaults = roles
         .keys()
-        .map(|action: &Action| (*action, action.default_role()));
-    assert_eq!(roles, defaults.collect::<BTreeMap<Action, Role>>());
+        .map(|action: &Permission| (*action, action.default_role()));
+    assert_eq!(roles, defaults.collect::<BTreeMap<Permission, Role>>());
 }
 
 #[test]

@@ -8,9 +8,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::folder::DemoFolder;
-use super::process::Process;
+use super::process::ProcessPlan;
 use super::terminal::DemoTerminal;
-use crate::processes::End;
+use crate::processes::ProcessExit;
 
 /// How long a dead process stays dead, so that a person sees what the others do meanwhile.
 const RESTART_AFTER: Duration = Duration::from_secs(10);
@@ -22,8 +22,8 @@ const CLOSE_LIMIT: Duration = Duration::from_secs(10);
 const NOTES_MAX: usize = 3;
 
 /// A process and what became of it.
-pub struct Member {
-    pub process: Process,
+pub struct FleetMember {
+    pub process: ProcessPlan,
     /// Empty for head office.
     pub folder: PathBuf,
     /// Lane number by folder; 0 for head office.
@@ -37,7 +37,7 @@ pub struct Member {
 
 /// Where a process stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum ProcessState {
     Running {
         pid: u32,
     },
@@ -48,10 +48,10 @@ pub enum Standing {
     GivenUp,
 }
 
-impl Member {
-    fn new(title: String, args: Vec<OsString>, log: PathBuf) -> Member {
-        Member {
-            process: Process::new(title, args, log),
+impl FleetMember {
+    fn new(title: String, args: Vec<OsString>, log: PathBuf) -> FleetMember {
+        FleetMember {
+            process: ProcessPlan::new(title, args, log),
             folder: PathBuf::new(),
             number: 0,
             _terminal: None,
@@ -61,13 +61,13 @@ impl Member {
         }
     }
 
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> ProcessState {
         match (self.process.pid(), self.died) {
-            (Some(pid), _) => Standing::Running { pid },
-            (None, Some(died)) if self.failures < FAILURES_MAX => Standing::Down {
+            (Some(pid), _) => ProcessState::Running { pid },
+            (None, Some(died)) if self.failures < FAILURES_MAX => ProcessState::Down {
                 back_in: RESTART_AFTER.saturating_sub(died.elapsed()),
             },
-            _ => Standing::GivenUp,
+            _ => ProcessState::GivenUp,
         }
     }
 
@@ -88,7 +88,7 @@ impl Member {
             return Some(self.ended(lived, end));
         }
         match self.standing() {
-            Standing::Down { back_in } if back_in.is_zero() => {
+            ProcessState::Down { back_in } if back_in.is_zero() => {
                 let title = self.process.title.clone();
                 Some(match self.start() {
                     Ok(()) => format!("{title} is started again."),
@@ -99,7 +99,7 @@ impl Member {
         }
     }
 
-    fn ended(&mut self, lived: Duration, end: End) -> String {
+    fn ended(&mut self, lived: Duration, end: ProcessExit) -> String {
         let title = self.process.title.clone();
         let wait = RESTART_AFTER.as_secs();
         if lived >= RESTART_AFTER {
@@ -107,18 +107,18 @@ impl Member {
         }
         self.died = Some(Instant::now());
         match end {
-            End::Closed if self.window => {
+            ProcessExit::Closed if self.window => {
                 self.window = false;
                 match self.start() {
                     Ok(()) => format!("The window was closed. {title} goes on without one."),
                     Err(error) => self.failed(&format!("{error:#}")),
                 }
             }
-            End::Closed => format!("{title} was closed; it is started again in {wait} s."),
-            End::Killed(signal) => {
+            ProcessExit::Closed => format!("{title} was closed; it is started again in {wait} s."),
+            ProcessExit::Killed(signal) => {
                 format!("{title} was killed (signal {signal}); it is started again in {wait} s.")
             }
-            End::Failed(_) => {
+            ProcessExit::Failed(_) => {
                 let words = self.process.last_words();
                 self.failed(&words)
             }
@@ -152,9 +152,9 @@ impl Member {
 
 /// The processes, head office first.
 pub struct Fleet {
-    pub hq: Member,
+    pub hq: FleetMember,
     /// By number, from 1.
-    pub lanes: Vec<Member>,
+    pub lanes: Vec<FleetMember>,
     /// What happened last, with the seconds since the demo began; newest last.
     notes: VecDeque<(u64, String)>,
     began: Instant,
@@ -169,12 +169,12 @@ impl Fleet {
             let mut args = vec!["lane".into(), dir.clone().into(), UNTIL_STDIN_CLOSES.into()];
             args.extend(terminal.iter().flat_map(DemoTerminal::args));
             let log = folder.logs().join(format!("lane-{number}.log"));
-            Member {
+            FleetMember {
                 folder: dir,
                 number,
                 _terminal: terminal,
                 window: window && number == 1,
-                ..Member::new(format!("Lane {number}"), args, log)
+                ..FleetMember::new(format!("Lane {number}"), args, log)
             }
         });
         Fleet {
@@ -186,7 +186,7 @@ impl Fleet {
     }
 
     /// Head office on the folder's port.
-    pub fn head_office(folder: &DemoFolder) -> Member {
+    pub fn head_office(folder: &DemoFolder) -> FleetMember {
         let args = vec![
             "hq".into(),
             folder.hq().into(),
@@ -195,10 +195,10 @@ impl Fleet {
             UNTIL_STDIN_CLOSES.into(),
         ];
         let log = folder.logs().join("hq.log");
-        Member::new("Head office".to_owned(), args, log)
+        FleetMember::new("Head office".to_owned(), args, log)
     }
 
-    fn members(&mut self) -> impl Iterator<Item = &mut Member> {
+    fn members(&mut self) -> impl Iterator<Item = &mut FleetMember> {
         std::iter::once(&mut self.hq).chain(&mut self.lanes)
     }
 

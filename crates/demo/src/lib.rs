@@ -34,8 +34,10 @@ use tokio::time::Instant;
 use board::grouped;
 use fleet::Fleet;
 use folder::DemoFolder;
-use result::{Outcome, Outlook};
-use robots::{Begin, Cashier, Crew, Pace, Progress, RobotReport, Shoppers, Source, Work};
+use result::{DemoResult, Outlook};
+use robots::{
+    BasketSource, Begin, Crew, Pace, ProgressFile, RobotCashier, RobotReport, Shoppers, Work,
+};
 use setup::{SetUp, set_up};
 use talk::{BY_ADDRESS, LINE_EVERY, Talk, introduction};
 use watch::Watch;
@@ -193,7 +195,7 @@ async fn demo(
     }
     Ok(match done? {
         Some(outcome) => outcome.summary(&folder),
-        None => Outcome::stopped_early(),
+        None => DemoResult::stopped_early(),
     })
 }
 
@@ -223,7 +225,7 @@ struct Show<'a> {
 }
 
 impl Show<'_> {
-    async fn run(&mut self, given: Option<Given>) -> anyhow::Result<Outcome> {
+    async fn run(&mut self, given: Option<Given>) -> anyhow::Result<DemoResult> {
         let began = Instant::now();
         let mut outlook = Outlook::default();
         let work = self.work(given, &mut outlook).await?.map(Arc::new);
@@ -244,7 +246,7 @@ impl Show<'_> {
         outlook.robots = report;
         outlook.stopped = *self.stop.borrow() > 0;
         outlook.seconds = began.elapsed().as_secs_f64();
-        Outcome::read(self.fleet, &self.watch, outlook).await
+        DemoResult::read(self.fleet, &self.watch, outlook).await
     }
 
     /// What robots are to ring up; nothing where there are none.
@@ -255,7 +257,7 @@ impl Show<'_> {
     ) -> anyhow::Result<Option<Work>> {
         let open = |name: &str| {
             let path = self.folder.progress(name);
-            Progress::open(&path).with_context(|| format!("{} cannot be used", path.display()))
+            ProgressFile::open(&path).with_context(|| format!("{} cannot be used", path.display()))
         };
         if let Some(Given { file, name }) = given {
             let mut progress = open(&name)?;
@@ -267,7 +269,7 @@ impl Show<'_> {
             outlook.baskets = file.baskets.len();
             outlook.lines = file.lines;
             outlook.scans = file.baskets.iter().map(|b| b.rings().len()).sum();
-            return Ok(Some(Work::new(Source::Given(file.baskets), progress)));
+            return Ok(Some(Work::new(BasketSource::Given(file.baskets), progress)));
         }
         if self.args.robots == 0 {
             return Ok(None);
@@ -278,7 +280,10 @@ impl Show<'_> {
         };
         let shoppers = Shoppers::new(items, sample::customers(), SEED)
             .context("the catalog has no item that robots could buy")?;
-        Ok(Some(Work::new(Source::MadeUp(shoppers), open("made-up")?)))
+        Ok(Some(Work::new(
+            BasketSource::MadeUp(shoppers),
+            open("made-up")?,
+        )))
     }
 
     async fn sold_so_far(&self) -> anyhow::Result<Begin> {
@@ -303,7 +308,7 @@ impl Show<'_> {
         lanes
     }
 
-    fn cashier(&self, number: u32) -> Cashier {
+    fn cashier(&self, number: u32) -> RobotCashier {
         // The prices of given baskets are overridden, which nobody is asked to approve one by one.
         let (role, pace) = match self.args.baskets {
             Some(_) => (Role::Supervisor, Pace::fastest()),
@@ -312,7 +317,7 @@ impl Show<'_> {
         let people = sample::people().into_iter();
         let mut people: Vec<_> = people.filter(|person| person.role == role).collect();
         let place = number as usize % people.len().max(1);
-        Cashier {
+        RobotCashier {
             folder: self.folder.lane(number),
             lane: DemoFolder::lane_name(number),
             person: people.swap_remove(place),

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use crate::processes::{self, End, read_from};
+use crate::processes::{self, ProcessExit, read_from};
 
 /// Bytes looked at for the last words of a process.
 const LAST_WORDS_BYTES: u64 = 16 * 1024;
 
 /// A process that is to run.
-pub struct Process {
+pub struct ProcessPlan {
     /// As a person calls it: `Lane 2`, `Head office`.
     pub title: String,
     args: Vec<OsString>,
@@ -21,10 +21,10 @@ pub struct Process {
     running: Option<processes::Process>,
 }
 
-impl Process {
+impl ProcessPlan {
     /// A process that is not started yet. Its output is appended to `log`.
-    pub fn new(title: String, args: Vec<OsString>, log: PathBuf) -> Process {
-        Process {
+    pub fn new(title: String, args: Vec<OsString>, log: PathBuf) -> ProcessPlan {
+        ProcessPlan {
             title,
             args,
             log,
@@ -50,7 +50,7 @@ impl Process {
     }
 
     /// Whether it has ended since the last look, after how long, and how.
-    pub fn look(&mut self) -> Option<(Duration, End)> {
+    pub fn look(&mut self) -> Option<(Duration, ProcessExit)> {
         let running = self.running.as_mut()?;
         let end = running.end()?;
         let lived = running.age();

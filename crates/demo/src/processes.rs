@@ -22,7 +22,7 @@ const KILL_LOOK: Duration = Duration::from_millis(1);
 
 /// How a process came to its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum ProcessExit {
     Closed,
     /// With this exit code.
     Failed(i32),
@@ -69,7 +69,7 @@ impl Process {
     }
 
     /// How it ended, if it has.
-    pub fn end(&mut self) -> Option<End> {
+    pub fn end(&mut self) -> Option<ProcessExit> {
         self.child.try_wait().ok().flatten().map(end_of)
     }
 
@@ -198,14 +198,14 @@ pub fn read_from(path: &Path, from: u64) -> String {
     }
 }
 
-fn end_of(status: ExitStatus) -> End {
+fn end_of(status: ExitStatus) -> ProcessExit {
     #[cfg(unix)]
     if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
-        return End::Killed(signal);
+        return ProcessExit::Killed(signal);
     }
     match status.code() {
-        Some(0) => End::Closed,
-        code => End::Failed(code.unwrap_or(-1)),
+        Some(0) => ProcessExit::Closed,
+        code => ProcessExit::Failed(code.unwrap_or(-1)),
     }
 }
 

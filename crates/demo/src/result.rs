@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::board::{grouped, grouped_amount};
 use super::fleet::Fleet;
 use super::folder::DemoFolder;
-use super::watch::{Counted, Watch, client_of};
+use super::watch::{HqCount, Watch, client_of};
 use crate::Summary;
 use crate::robots::{Begin, RobotReport};
 
@@ -37,21 +37,21 @@ struct LaneOutcome {
     number: u32,
     lane: String,
     mode: String,
-    counted: Counted,
+    counted: HqCount,
 }
 
 /// Everything that was counted at the end.
-pub struct Outcome {
+pub struct DemoResult {
     store: String,
     lanes: Vec<LaneOutcome>,
-    all_lanes: Counted,
-    hq: Counted,
+    all_lanes: HqCount,
+    hq: HqCount,
     settled: bool,
     outlook: Outlook,
 }
 
 /// What every lane of the store has sold, as the first lane that answers has applied it.
-pub async fn lanes_counted(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, Counted>> {
+pub async fn lanes_counted(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, HqCount>> {
     #[derive(Deserialize)]
     struct Row {
         lane: LaneId,
@@ -66,7 +66,7 @@ pub async fn lanes_counted(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, Cou
             continue;
         };
         let rows: Vec<Row> = serde_json::from_value(totals)?;
-        let mut counted: BTreeMap<LaneId, Counted> = BTreeMap::new();
+        let mut counted: BTreeMap<LaneId, HqCount> = BTreeMap::new();
         for row in rows {
             counted.entry(row.lane).or_default().add(&row.total);
         }
@@ -75,9 +75,13 @@ pub async fn lanes_counted(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, Cou
     bail!("no lane answers")
 }
 
-impl Outcome {
+impl DemoResult {
     /// Reads what the running fleet has counted.
-    pub async fn read(fleet: &Fleet, watch: &Watch, outlook: Outlook) -> anyhow::Result<Outcome> {
+    pub async fn read(
+        fleet: &Fleet,
+        watch: &Watch,
+        outlook: Outlook,
+    ) -> anyhow::Result<DemoResult> {
         let totals = lanes_counted(fleet).await?;
         let mut lanes = Vec::with_capacity(fleet.lanes.len());
         let mut store = String::new();
@@ -100,9 +104,9 @@ impl Outcome {
                 counted: totals.get(&view.lane).copied().unwrap_or_default(),
             });
         }
-        let mut all_lanes = Counted::default();
+        let mut all_lanes = HqCount::default();
         totals.values().for_each(|counted| all_lanes.plus(counted));
-        Ok(Outcome {
+        Ok(DemoResult {
             store,
             lanes,
             all_lanes,
@@ -262,7 +266,7 @@ impl Outcome {
     }
 }
 
-fn counted_json(counted: &Counted) -> Value {
+fn counted_json(counted: &HqCount) -> Value {
     json!({
         "receipts": counted.receipts,
         "lines": counted.lines,
@@ -271,7 +275,7 @@ fn counted_json(counted: &Counted) -> Value {
     })
 }
 
-fn count_line(title: &str, counted: &Counted) -> String {
+fn count_line(title: &str, counted: &HqCount) -> String {
     let (receipts, lines) = (grouped(counted.receipts), grouped(counted.lines));
     format!(
         "{title:<12} {:>16}  {lines} lines in {receipts} receipts",

@@ -17,7 +17,7 @@ use serde_json::Value;
 use storage::FileDisk;
 use tokio::time::Instant;
 
-use super::fleet::{Fleet, Member};
+use super::fleet::{Fleet, FleetMember};
 use super::folder::{self, DemoFolder};
 use super::process::program;
 use super::talk::Talk;
@@ -192,7 +192,7 @@ async fn finish(mut command: tokio::process::Command) -> anyhow::Result<Result<(
 }
 
 /// Waits until the lane's API answers.
-async fn answering(member: &mut Member) -> anyhow::Result<()> {
+async fn answering(member: &mut FleetMember) -> anyhow::Result<()> {
     let up = async {
         loop {
             if member.process.look().is_some() {
@@ -213,7 +213,7 @@ async fn answering(member: &mut Member) -> anyhow::Result<()> {
 }
 
 /// A client for the process that runs on the lane now.
-fn client(member: &Member) -> anyhow::Result<LaneClient> {
+fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
     let client = member.process.pid().and_then(|pid| client_of(member, pid));
     client.with_context(|| format!("{} is not running", member.process.title))
 }
@@ -280,7 +280,7 @@ async fn import(
 
 /// Lets a new lane join: over multicast, and where that is blocked by the addresses of lane 1.
 async fn join(
-    member: &Member,
+    member: &FleetMember,
     client: &LaneClient,
     found_by: &mut FoundBy,
     talk: &Talk,
@@ -309,7 +309,7 @@ async fn join(
 
 /// Runs `lanemesh join`; the inner error is its own.
 async fn ask_to_join(
-    member: &Member,
+    member: &FleetMember,
     invitation: &Invitation,
     peers: &[String],
 ) -> anyhow::Result<Result<(), String>> {
@@ -340,7 +340,7 @@ async fn together(fleet: &Fleet, talk: &Talk) -> anyhow::Result<()> {
 
 /// Waits until a lane is with its siblings and has applied the store's log up to `target`, for as
 /// long as it gets on; whether it is.
-async fn caught_up(member: &Member, target: u64, talk: &Talk) -> anyhow::Result<bool> {
+async fn caught_up(member: &FleetMember, target: u64, talk: &Talk) -> anyhow::Result<bool> {
     let client = client(member)?;
     let mut moved = (None, Instant::now());
     loop {

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::board::{Board, HqRow, LaneRow, LaneState, grouped_amount};
-use super::fleet::{Fleet, Member, Standing};
+use super::fleet::{Fleet, FleetMember, ProcessState};
 use super::folder::DemoFolder;
 
 /// How long one lane may keep the board waiting.
@@ -29,14 +29,14 @@ pub struct HqClient {
 
 /// What head office has counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counted {
+pub struct HqCount {
     pub receipts: u64,
     pub lines: u64,
     pub gross_minor: i64,
     pub currency: Option<Currency>,
 }
 
-impl Counted {
+impl HqCount {
     /// The gross with its currency's decimal places.
     pub fn gross(&self) -> String {
         let currency = self.currency.unwrap_or(Currency::USD);
@@ -55,7 +55,7 @@ impl Counted {
         self.currency = Some(total.currency);
     }
 
-    pub fn plus(&mut self, other: &Counted) {
+    pub fn plus(&mut self, other: &HqCount) {
         self.receipts += other.receipts;
         self.lines += other.lines;
         self.gross_minor += other.gross_minor;
@@ -80,13 +80,13 @@ impl HqClient {
         Ok(answer.error_for_status()?.json().await?)
     }
 
-    pub async fn counted(&self) -> anyhow::Result<Counted> {
+    pub async fn counted(&self) -> anyhow::Result<HqCount> {
         #[derive(Deserialize)]
         struct Totals {
             totals: Vec<hq::TotalRow>,
         }
         let totals: Totals = self.get("/v1/totals").await?;
-        let mut counted = Counted::default();
+        let mut counted = HqCount::default();
         totals.totals.iter().for_each(|row| counted.add(&row.total));
         Ok(counted)
     }
@@ -113,7 +113,7 @@ pub struct Watch {
     store: String,
     lanes: Vec<Seen>,
     hq: HqClient,
-    counted: Option<Counted>,
+    counted: Option<HqCount>,
     hq_answers: bool,
 }
 
@@ -174,7 +174,7 @@ impl Watch {
         &self.hq
     }
 
-    fn counted_at_hq(&self) -> Counted {
+    fn counted_at_hq(&self) -> HqCount {
         self.counted.unwrap_or_default()
     }
 
@@ -196,7 +196,7 @@ impl Watch {
         }
     }
 
-    fn hq_row(&self, hq: &Member) -> HqRow {
+    fn hq_row(&self, hq: &FleetMember) -> HqRow {
         let counted = self.counted_at_hq();
         HqRow {
             pid: hq.process.pid(),
@@ -211,9 +211,9 @@ impl Watch {
 }
 
 impl Seen {
-    async fn look(&mut self, lane: &Member) {
+    async fn look(&mut self, lane: &FleetMember) {
         self.answers = false;
-        let Standing::Running { pid } = lane.standing() else {
+        let ProcessState::Running { pid } = lane.standing() else {
             self.client = None;
             return;
         };
@@ -250,17 +250,17 @@ impl Seen {
             .unwrap_or(0)
     }
 
-    fn row(&self, lane: &Member, robot: bool) -> LaneRow {
+    fn row(&self, lane: &FleetMember, robot: bool) -> LaneRow {
         let status = self.status.as_ref();
         let up = status.filter(|_| self.answers);
         LaneRow {
             name: lane.process.title.clone(),
             pid: lane.process.pid(),
             state: match (lane.standing(), up) {
-                (Standing::Running { .. }, Some(status)) => LaneState::Up(status.mode.clone()),
-                (Standing::Running { .. }, None) => LaneState::Starting,
-                (Standing::Down { back_in }, _) => LaneState::Down { back_in },
-                (Standing::GivenUp, _) => LaneState::GivenUp,
+                (ProcessState::Running { .. }, Some(status)) => LaneState::Up(status.mode.clone()),
+                (ProcessState::Running { .. }, None) => LaneState::Starting,
+                (ProcessState::Down { back_in }, _) => LaneState::Down { back_in },
+                (ProcessState::GivenUp, _) => LaneState::GivenUp,
             },
             leader: up.is_some_and(|status| status.is_leader),
             robot,
@@ -277,7 +277,7 @@ impl Seen {
 }
 
 /// A client for the process that runs now; an address left by a killed one is not asked.
-pub fn client_of(lane: &Member, pid: u32) -> Option<LaneClient> {
+pub fn client_of(lane: &FleetMember, pid: u32) -> Option<LaneClient> {
     let text = std::fs::read(lane.folder.join(api::API_FILE)).ok()?;
     let address: api::ApiAddress = serde_json::from_slice(&text).ok()?;
     (address.pid == pid).then(|| LaneClient::of_folder(&lane.folder).ok())?

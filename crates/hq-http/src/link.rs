@@ -17,7 +17,7 @@ use wire::{
     ReturnHeld,
 };
 
-use sync::{HqError, HqLink};
+use sync::{HqLink, HqLinkError};
 
 /// How long a request may take, answer included.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
@@ -46,10 +46,10 @@ impl HttpHqLink {
     /// Prepares for the head office at `url` (`https://hq.example.com/lanemesh` or
     /// `http://10.0.0.5:7800`), which knows the store by `token`. Connects to nothing yet.
     ///
-    /// Fails with [`HqError::Refused`] when the URL or the token cannot be used.
-    pub fn new(url: &str, token: &str) -> Result<HttpHqLink, HqError> {
+    /// Fails with [`HqLinkError::Refused`] when the URL or the token cannot be used.
+    pub fn new(url: &str, token: &str) -> Result<HttpHqLink, HqLinkError> {
         let unusable = |reason: &str| {
-            HqError::Refused(format!(
+            HqLinkError::Refused(format!(
                 "{url} is not the address of a head office ({reason}): write it like \
                  http://10.0.0.5:7800"
             ))
@@ -60,7 +60,7 @@ impl HttpHqLink {
         }
         if token.is_empty() || !token.bytes().all(|b| b.is_ascii_graphic()) {
             let reason = "the token is empty or has odd characters: copy it from hq-token";
-            return Err(HqError::Refused(reason.to_owned()));
+            return Err(HqLinkError::Refused(reason.to_owned()));
         }
         // Without it `join` would replace the last part of the path.
         if !base.path().ends_with('/') {
@@ -75,7 +75,7 @@ impl HttpHqLink {
         Ok(HttpHqLink {
             client: client
                 .build()
-                .map_err(|error| HqError::Refused(in_full(&error)))?,
+                .map_err(|error| HqLinkError::Refused(in_full(&error)))?,
             base,
             token: token.to_owned(),
         })
@@ -83,17 +83,17 @@ impl HttpHqLink {
 }
 
 impl HttpHqLink {
-    fn url(&self, path: &str) -> Result<Url, HqError> {
+    fn url(&self, path: &str) -> Result<Url, HqLinkError> {
         let joined = self.base.join(path);
-        joined.map_err(|error| HqError::Refused(error.to_string()))
+        joined.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
     async fn ask_about_receipts<T: DeserializeOwned>(
         &self,
         request: RequestBuilder,
-    ) -> Result<T, HqError> {
+    ) -> Result<T, HqLinkError> {
         let asked = request.bearer_auth(&self.token).send().await;
-        let answer = asked.map_err(|error| HqError::Unreachable(in_full(&error)))?;
+        let answer = asked.map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
         self.read(answer, MESSAGE_BYTES_MAX).await
     }
 
@@ -102,18 +102,18 @@ impl HttpHqLink {
         &self,
         answer: Response,
         bytes_max: usize,
-    ) -> Result<T, HqError> {
+    ) -> Result<T, HqLinkError> {
         let status = answer.status();
         let bytes = read_bounded(answer, bytes_max).await?;
         if status == StatusCode::OK {
             return wire::decode(&bytes).map_err(|error| {
-                HqError::Unreachable(format!("{} answered oddly: {error}", self.base))
+                HqLinkError::Unreachable(format!("{} answered oddly: {error}", self.base))
             });
         }
         let problem = problem(status, &bytes);
         Err(match status.is_client_error() {
-            true => HqError::Refused(problem),
-            false => HqError::Unreachable(problem),
+            true => HqLinkError::Refused(problem),
+            false => HqLinkError::Unreachable(problem),
         })
     }
 }
@@ -126,9 +126,9 @@ fn is_loopback(url: &Url) -> bool {
 
 #[async_trait]
 impl HqLink for HttpHqLink {
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqError> {
+    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let url = self.url(&format!("v1/stores/{}/batches", batch.store))?;
-        let body = wire::encode(&batch).map_err(|error| HqError::Refused(error.to_string()))?;
+        let body = wire::encode(&batch).map_err(|error| HqLinkError::Refused(error.to_string()))?;
         let answer = self
             .client
             .post(url)
@@ -137,7 +137,7 @@ impl HqLink for HttpHqLink {
             .body(body)
             .send()
             .await
-            .map_err(|error| HqError::Unreachable(in_full(&error)))?;
+            .map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
         self.read(answer, ANSWER_BYTES_MAX).await
     }
 
@@ -145,36 +145,40 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqError> {
+    ) -> Result<Option<HqPublication>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/publications?after={after}"))?;
         let asked = self.client.get(url).bearer_auth(&self.token).send().await;
-        let answer = asked.map_err(|error| HqError::Unreachable(in_full(&error)))?;
+        let answer = asked.map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
         let next: HqNext = self.read(answer, MESSAGE_BYTES_MAX).await?;
         Ok(next.publication)
     }
 
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
+    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/receipts/{code}"))?;
         let found: HqFound = self.ask_about_receipts(self.client.get(url)).await?;
         Ok(found.receipt.map(|receipt| *receipt))
     }
 
-    async fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqError> {
+    async fn hold_return(
+        &self,
+        store: StoreId,
+        keep: HoldReturn,
+    ) -> Result<ReturnHeld, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/returns"))?;
-        let body = wire::encode(&keep).map_err(|error| HqError::Refused(error.to_string()))?;
+        let body = wire::encode(&keep).map_err(|error| HqLinkError::Refused(error.to_string()))?;
         let request = self.client.post(url);
         let request = request.header(CONTENT_TYPE, "application/cbor").body(body);
         self.ask_about_receipts(request).await
     }
 }
 
-async fn read_bounded(mut answer: Response, bytes_max: usize) -> Result<Vec<u8>, HqError> {
-    let unreachable = |error| HqError::Unreachable(in_full(&error));
+async fn read_bounded(mut answer: Response, bytes_max: usize) -> Result<Vec<u8>, HqLinkError> {
+    let unreachable = |error| HqLinkError::Unreachable(in_full(&error));
     let mut bytes = Vec::new();
     while let Some(chunk) = answer.chunk().await.map_err(unreachable)? {
         if bytes.len() + chunk.len() > bytes_max {
             let reason = "its answer is too large to be head office's";
-            return Err(HqError::Unreachable(reason.to_owned()));
+            return Err(HqLinkError::Unreachable(reason.to_owned()));
         }
         bytes.extend_from_slice(&chunk);
     }

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use hq_http::HttpHqLink;
 use ledger::{CartId, Epoch, LaneId, StoreId};
-use sync::{HqError, HqLink};
+use sync::{HqLink, HqLinkError};
 use wire::{HoldReturn, HqAck, HqBatch, HqFound, HqNext, HqPublication, ReturnHeld, ReturnedGoods};
 
 fn question() -> HqBatch {
@@ -30,7 +30,7 @@ async fn serve(router: Router) -> String {
     format!("http://{address}")
 }
 
-async fn deliver_to(url: &str) -> Result<HqAck, HqError> {
+async fn deliver_to(url: &str) -> Result<HqAck, HqLinkError> {
     let link = HttpHqLink::new(url, "secret").unwrap();
     link.deliver(question()).await
 }
@@ -168,7 +168,7 @@ async fn head_office_is_asked_for_what_comes_next() {
     };
     assert_eq!(ask(publishes).await, Ok(Some(7)));
     let refuses = Router::new().fallback(async || StatusCode::UNAUTHORIZED);
-    assert!(matches!(ask(refuses).await, Err(HqError::Refused(_))));
+    assert!(matches!(ask(refuses).await, Err(HqLinkError::Refused(_))));
 }
 
 fn keep() -> HoldReturn {
@@ -213,7 +213,7 @@ async fn a_store_asks_about_receipts() {
     let elsewhere = Router::new().fallback(async || StatusCode::NOT_FOUND);
     let link = HttpHqLink::new(&serve(elsewhere).await, "secret").unwrap();
     let told = link.receipt(store, "1-000042-K7QF").await;
-    assert!(matches!(told, Err(HqError::Refused(_))), "{told:?}");
+    assert!(matches!(told, Err(HqLinkError::Refused(_))), "{told:?}");
     let kept = link.hold_return(store, keep()).await;
-    assert!(matches!(kept, Err(HqError::Refused(_))), "{kept:?}");
+    assert!(matches!(kept, Err(HqLinkError::Refused(_))), "{kept:?}");
 }

@@ -7,7 +7,7 @@
 use api::Problem;
 use catalog::{Employee, EmployeeId, Record, Role};
 use lane::Lane;
-use ledger::{Command, Outcome, StoreView};
+use ledger::{Outcome, Proposal, StoreView};
 use sale::{Pin, Refusal};
 
 use crate::pins;
@@ -72,7 +72,7 @@ fn unavailable(error: &dyn std::fmt::Display) -> Problem {
 /// Has the store agree on what is known of an employee.
 async fn keep(lane: &Lane, by: &EmployeeId, employee: Employee) -> Result<(), Problem> {
     let record = Record::Employee(employee);
-    let command = Command::Reference {
+    let command = Proposal::Reference {
         author: by.to_string(),
         records: vec![record],
     };

@@ -13,7 +13,7 @@ use devices::Picture;
 use flate2::read::MultiGzDecoder;
 use lane::vet;
 use lane::{Lane, LaneError, ProposeFailure};
-use ledger::{Command, Outcome, StoreView};
+use ledger::{Outcome, Proposal, StoreView};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 use providers::SharedRandom;
@@ -30,7 +30,7 @@ const PROBLEMS_MAX: usize = 1000;
 const UNPACKED_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 /// A file to import.
-pub struct Source {
+pub struct ImportSource {
     /// `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `promotions` or
     /// `settings`; by
     /// the header where it is left out.
@@ -102,7 +102,7 @@ pub enum ImportError {
 /// Imports a file. `progress` is called with the number of records that took effect so far.
 pub async fn import(
     lane: &Lane,
-    source: Source,
+    source: ImportSource,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
     match source.kind.as_deref() {
@@ -125,7 +125,7 @@ fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
 
 async fn import_rows(
     lane: &Lane,
-    source: &Source,
+    source: &ImportSource,
     kind: Option<ImportKind>,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
@@ -171,7 +171,7 @@ async fn missing_letters(letters: BTreeSet<char>) -> String {
 }
 
 fn open_rows(
-    source: &Source,
+    source: &ImportSource,
     kind: Option<ImportKind>,
     currency: Currency,
     random: SharedRandom,
@@ -212,7 +212,7 @@ async fn change(
     records: Vec<Record>,
     report: &mut ImportReport,
 ) -> Result<(), ImportError> {
-    let command = Command::Reference {
+    let command = Proposal::Reference {
         author: author.to_owned(),
         records,
     };
@@ -235,14 +235,17 @@ async fn change(
     }
 }
 
-fn read_text(source: &Source) -> Result<String, ImportError> {
+fn read_text(source: &ImportSource) -> Result<String, ImportError> {
     let mut text = String::new();
     open(&source.bytes).read_to_string(&mut text)?;
     Ok(text)
 }
 
 /// A promotion file takes effect whole or not at all.
-async fn import_promotions(lane: &Lane, source: &Source) -> Result<ImportReport, ImportError> {
+async fn import_promotions(
+    lane: &Lane,
+    source: &ImportSource,
+) -> Result<ImportReport, ImportError> {
     let currency = lane.read(|tables| Ok(StoreView::new(tables).settings().currency))?;
     let (text, mut report) = read_promotions(source, currency)?;
     if let Some(text) = text {
@@ -255,7 +258,7 @@ async fn import_promotions(lane: &Lane, source: &Source) -> Result<ImportReport,
 
 /// A promotion file's text, unless the report says why it cannot be used.
 fn read_promotions(
-    source: &Source,
+    source: &ImportSource,
     currency: Currency,
 ) -> Result<(Option<String>, ImportReport), ImportError> {
     let text = read_text(source)?;
@@ -280,7 +283,7 @@ fn read_promotions(
     Ok((None, report))
 }
 
-async fn import_settings(lane: &Lane, source: &Source) -> Result<ImportReport, ImportError> {
+async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportReport, ImportError> {
     let settings = read_settings(source)?;
     let mut report = ImportReport::new("settings");
     let records = vec![Record::Settings(settings)];
@@ -289,7 +292,7 @@ async fn import_settings(lane: &Lane, source: &Source) -> Result<ImportReport, I
     Ok(report)
 }
 
-fn read_settings(source: &Source) -> Result<Settings, ImportError> {
+fn read_settings(source: &ImportSource) -> Result<Settings, ImportError> {
     let text = read_text(source)?;
     let mut settings: Settings =
         toml::from_str(&text).map_err(|error| ImportError::Settings(error.to_string()))?;
@@ -307,7 +310,7 @@ fn read_settings(source: &Source) -> Result<Settings, ImportError> {
 /// many rows. A department that items name on the way is left out, because a store may know it by a
 /// better name.
 pub fn read_records(
-    source: &Source,
+    source: &ImportSource,
     currency: Currency,
     random: SharedRandom,
 ) -> Result<(Vec<Record>, ImportReport), ImportError> {

@@ -33,7 +33,9 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{self, MethodRouter};
 use axum::{Json, Router};
-use catalog::{Action, CodeRules, ImportKind, Item, ItemCode, Language, Reference, ScannedCode};
+use catalog::{
+    CodeRules, ImportKind, Item, ItemCode, Language, Permission, Reference, ScannedCode,
+};
 use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
 use lane::{INVITATION_MINUTES, Lane, LaneEvent, RetireError};
@@ -46,7 +48,7 @@ use tokio::net::TcpListener;
 use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 
 use crate::client::{ImportLine, Invitation};
-use crate::import::{self, ImportReport, Source};
+use crate::import::{self, ImportReport, ImportSource};
 use description::{Answered, Described, Operation};
 
 /// The largest body of a command, in bytes.
@@ -432,7 +434,7 @@ struct TotalRow {
 
 /// How much was taken with each tender says what should be in a drawer: only who may have a report is told.
 async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, Failure> {
-    let is_told = day::allowed(&local, Action::ReportX).is_ok();
+    let is_told = day::allowed(&local, Permission::ReportX).is_ok();
     let (totals, lanes) = local
         .lane
         .read(|tables| {
@@ -584,7 +586,7 @@ async fn import(
     Query(query): Query<ImportQuery>,
     body: Bytes,
 ) -> Result<ImportLines, Failure> {
-    let source = Source {
+    let source = ImportSource {
         kind: query.kind,
         author: query.author.unwrap_or_else(|| "api".to_owned()),
         bytes: body,

@@ -39,20 +39,20 @@ use members::Members;
 use propose::Proposer;
 use rpc_client::{Introduction, RpcClient};
 use rpc_handlers::{LaneRecords, RpcHandlers};
-use run_registry::{Question, RunRegistry};
+use run_registry::{FencingQuestion, RunRegistry};
 use transport::RaftOverLinks;
 
 /// A lane that takes part in the store's decisions, and says nothing yet of its own.
-pub struct Entered {
+pub struct Participant {
     pub core: Core,
     /// Told where the journal stands once it says that this process has started: no sibling is talked to before.
     started: watch::Sender<Option<Head>>,
-    questions: mpsc::Receiver<Question>,
+    questions: mpsc::Receiver<FencingQuestion>,
     waits_to_stand: bool,
 }
 
 /// Opens the way to the siblings and to the store's log. A new store's first entries are written here.
-pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Entered, LaneError> {
+pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant, LaneError> {
     let providers = &parts.providers;
     let (clock, network, disk) = (&providers.clock, &providers.network, &providers.disk);
     let DataFolder {
@@ -113,7 +113,7 @@ pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Entered, Lan
         consensus,
         proposer,
     };
-    Ok(Entered {
+    Ok(Participant {
         core,
         started,
         questions,
@@ -178,7 +178,7 @@ pub struct Duties {
 }
 
 /// Begins to talk to the siblings, and to follow who they are.
-pub fn start(entered: Entered, parts: &LaneParts, duties: Duties, tasks: &mut Tasks) {
+pub fn start(entered: Participant, parts: &LaneParts, duties: Duties, tasks: &mut Tasks) {
     let core = entered.core;
     let Duties {
         started,

@@ -26,7 +26,7 @@ use api::{Answer, CommandRequest, ItemFound, LaneView};
 use catalog::Customer;
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
-use ledger::{Command, LaneId, LeftWhy, Outcome, Run, Seq, StoreView, TableError, Tables};
+use ledger::{LaneId, LeftWhy, Outcome, Proposal, Run, Seq, StoreView, TableError, Tables};
 use providers::{DiskError, Providers, Random, SharedClock, SharedDisk, SharedNetwork, timeout};
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::{broadcast, watch};
@@ -39,7 +39,7 @@ pub use cluster::recover::{RecoverError, Survey, Surveyed, confirm, survey};
 pub use consensus::LogLimits;
 pub use head_office::vet;
 pub use identity::{Identity, IdentityError, LANE_FILE, Recovering};
-pub use peripherals::cards::{CardTerminal, Heard};
+pub use peripherals::cards::{CardTerminal, TerminalReach};
 pub use peripherals::print::{
     CameOut, NotKept, NotPrinted, NotSent, PapersSent, PrintHandle, ReceiptPrinter,
     receipt_on_paper, report_names, z_on_paper,
@@ -263,7 +263,7 @@ impl Lane {
 
     /// Has the store agree on a change. Who has the answer finds the change at this lane, unless it is
     /// further behind than [`SHOWN_LIMIT`].
-    pub async fn propose(&self, command: &Command) -> Result<Outcome, ProposeFailure> {
+    pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
         let outcome = self
             .shared
             .core
@@ -283,7 +283,7 @@ impl Lane {
     pub async fn invite(&self) -> Result<Code, ProposeFailure> {
         let code = Code::new(self.shared.providers.random.as_ref());
         let now_ms = self.shared.providers.clock.wall_ms();
-        let command = Command::Invite {
+        let command = Proposal::Invite {
             invitation: code.id(),
             code_hash: code.key(),
             expires_ms: now_ms + invitation::VALID_FOR_MS,
@@ -307,7 +307,7 @@ impl Lane {
             .state
             .read(|tables| Authority::new(tables).manager(Some((manager, pin)), &shared.pin_check));
         let by = by.map_err(|error| NoAuthority::Unreadable(error.to_string()))??;
-        let command = Command::Retire {
+        let command = Proposal::Retire {
             lane,
             why: LeftWhy::Retired,
             by,

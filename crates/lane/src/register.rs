@@ -36,13 +36,13 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::Core;
 use crate::cluster::heartbeat::MembershipFault;
-use crate::register::books::Books;
+use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
 use crate::replication::flush_signal::FlushSignal;
 use crate::store_time::StoreTime;
 use answered::Answered;
 use decide::{Decision, Moment, unreadable};
-use handle::{Carry, Question, Reply, Request};
+use handle::{Carry, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
 
 /// Commands waiting for the register; a caller beyond that waits to hand its command over.
@@ -163,7 +163,7 @@ struct Task {
     parts: RegisterParts,
     now: Volatile,
     time: StoreTime,
-    books: Books,
+    books: BookCache,
     /// The version in which it writes entries: the store's, as far as it is known here.
     cluster_version: u16,
     answered: Answered,

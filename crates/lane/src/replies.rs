@@ -7,8 +7,8 @@ use api::{
     ReceiptFound, SlipFound,
 };
 use catalog::{
-    Action, BookVersion, CustomerId, Department, Item, ItemCode, ItemId, Record, Reference, Role,
-    Selling,
+    BookVersion, CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference,
+    Role, Selling,
 };
 use devices::{Beside, ReportHead, ReportKind, text_of};
 use i18n::missing;
@@ -161,7 +161,7 @@ impl Lane {
             Ok((settings, departments, tax.is_some()))
         });
         let (settings, departments, has_tax) = read.map_err(unavailable)?;
-        let cashier = self.needs(settings.role_for(Action::OverridePrice))?;
+        let cashier = self.needs(settings.role_for(Permission::OverridePrice))?;
         let price = Money::parse(price, settings.currency);
         let price = price.map_err(|error| self.refusal(Refusal::amount(error)))?;
         let other = Department {
@@ -186,7 +186,7 @@ impl Lane {
         let is_known = departments.iter().any(|of| of.id == other.id);
         let department = (!is_known).then_some(Record::Department(other));
         let records = department.into_iter().chain([Record::Item(item)]);
-        let change = ledger::Command::Reference {
+        let change = ledger::Proposal::Reference {
             author: cashier.employee.0,
             records: records.collect(),
         };
@@ -255,7 +255,7 @@ impl Lane {
             Ok((store.settings(), report_names(tally, &store)?))
         });
         let (settings, names) = read.map_err(unavailable)?;
-        self.needs(settings.role_for(Action::ReportX))?;
+        self.needs(settings.role_for(Permission::ReportX))?;
         let view = self.shared.view.borrow().clone();
         let head = ReportHead {
             store_name: view.store_name.clone(),

@@ -317,7 +317,9 @@ mod tests {
 
     use futures::executor::block_on;
     use futures::future::BoxFuture;
-    use ledger::{CLUSTER_VERSION, Command, EntryBody, Fact, Head, Hlc, StoreId, StoreView, apply};
+    use ledger::{
+        CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, StoreView, apply,
+    };
     use providers::Clock;
     use sale::{Event, LocalTime, StockWork};
     use storage::{FileDisk, StateDb};
@@ -371,7 +373,7 @@ mod tests {
                 heads: BTreeMap::new(),
                 _folder: folder,
             };
-            shop.apply(&Command::CreateStore {
+            shop.apply(&Proposal::CreateStore {
                 store: STORE,
                 name: "Corner shop".to_owned(),
                 lane: OWN,
@@ -379,13 +381,13 @@ mod tests {
                 peer: "peer-1".to_owned(),
                 supports: CLUSTER_VERSION,
             });
-            shop.apply(&Command::Invite {
+            shop.apply(&Proposal::Invite {
                 invitation: 1,
                 code_hash: [1; 32],
                 expires_ms: 1,
                 by: OWN,
             });
-            shop.apply(&Command::Admit {
+            shop.apply(&Proposal::Admit {
                 invitation: 1,
                 lane: SIBLING,
                 lane_name: "Lane 2".to_owned(),
@@ -395,7 +397,7 @@ mod tests {
             shop
         }
 
-        fn apply(&mut self, command: &Command) {
+        fn apply(&mut self, command: &Proposal) {
             self.index += 1;
             let index = self.index;
             let applied = self.state.writer.transaction(|state| {
@@ -407,7 +409,7 @@ mod tests {
         }
 
         fn ingest(&mut self, entries: Vec<Entry>) {
-            self.apply(&Command::Ingest { entries });
+            self.apply(&Proposal::Ingest { entries });
         }
 
         /// What a lane writes as so many pieces come in, one after the other.

@@ -11,8 +11,9 @@ use crate::store::{
     encode, lot_key, row,
 };
 use crate::{
-    Command, DayTotal, Entry, EntryError, Epoch, ExceptionKind, ExceptionRecord, Fact, Hashed,
-    InvitationRecord, LaneRecord, Outcome, StoreRecord, StoreView, Table, TableError, Tables,
+    DayTotal, Entry, EntryError, Epoch, ExceptionKind, ExceptionRecord, Fact, Hashed,
+    InvitationRecord, LaneRecord, Outcome, Proposal, StoreRecord, StoreView, Table, TableError,
+    Tables,
 };
 
 /// How many promotion files are kept, so that open carts can be priced by the one they pinned.
@@ -26,7 +27,7 @@ pub(crate) const FOUNDER_NODE: u64 = 1;
 pub fn apply(
     tables: &mut dyn Tables,
     index: u64,
-    command: &Command,
+    command: &Proposal,
 ) -> Result<Outcome, TableError> {
     let mut hashed = Hashed::new(tables)?;
     let outcome = Rules {
@@ -50,9 +51,9 @@ pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> 
 }
 
 impl Rules<'_, '_> {
-    fn apply(&mut self, command: &Command) -> Result<Outcome, TableError> {
+    fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
         match command {
-            Command::CreateStore {
+            Proposal::CreateStore {
                 store,
                 name,
                 lane,
@@ -73,16 +74,16 @@ impl Rules<'_, '_> {
                 self.put(Table::Meta, STORE, &record)?;
                 self.admit(*lane, lane_name, peer, FOUNDER_NODE, 0)
             }
-            Command::Ingest { entries } => self.ingest(entries),
-            Command::Reference { records, .. } => self.reference(records),
-            Command::Publish {
+            Proposal::Ingest { entries } => self.ingest(entries),
+            Proposal::Reference { records, .. } => self.reference(records),
+            Proposal::Publish {
                 number,
                 after,
                 records,
                 left_out,
                 ..
             } => self.publish((*number, *after), records, left_out),
-            Command::Invite {
+            Proposal::Invite {
                 invitation,
                 code_hash,
                 expires_ms,
@@ -96,38 +97,40 @@ impl Rules<'_, '_> {
                 self.put(Table::Invitation, &invitation.to_be_bytes(), &record)?;
                 Ok(Outcome::Done)
             }
-            Command::Admit {
+            Proposal::Admit {
                 invitation,
                 lane,
                 lane_name,
                 peer,
                 now_ms,
             } => self.admit_invited(*invitation, *lane, lane_name, peer, *now_ms),
-            Command::HqCursor { cursor } => {
-                let known = counter(self.tables, ENTRIES)?;
-                let before = counter(self.tables, HQ_CURSOR)?;
-                if *cursor > known {
-                    return refused("Head office names an entry that this store does not have.");
-                }
-                if *cursor > before {
-                    self.put(Table::Meta, HQ_CURSOR, cursor)?;
-                }
-                Ok(Outcome::Done)
-            }
-            Command::Retire {
+            Proposal::HqCursor { cursor } => self.move_hq_cursor(*cursor),
+            Proposal::Retire {
                 lane,
                 why,
                 by,
                 now_ms,
             } => self.retire(*lane, why, by, *now_ms),
-            Command::Recover {
+            Proposal::Recover {
                 epoch,
                 keeper,
                 by,
                 now_ms,
             } => self.recover(*epoch, *keeper, by, *now_ms),
-            Command::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
+            Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
         }
+    }
+
+    fn move_hq_cursor(&mut self, cursor: u64) -> Result<Outcome, TableError> {
+        let known = counter(self.tables, ENTRIES)?;
+        let before = counter(self.tables, HQ_CURSOR)?;
+        if cursor > known {
+            return refused("Head office names an entry that this store does not have.");
+        }
+        if cursor > before {
+            self.put(Table::Meta, HQ_CURSOR, &cursor)?;
+        }
+        Ok(Outcome::Done)
     }
 
     pub(crate) fn put<T: serde::Serialize>(

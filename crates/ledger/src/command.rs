@@ -14,7 +14,7 @@ pub const COMMAND_FORMAT: u8 = 1;
 
 /// One entry of the replicated log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Command {
+pub enum Proposal {
     /// The first command of every store.
     CreateStore {
         store: StoreId,
@@ -116,12 +116,12 @@ pub enum CommandError {
     Unreadable(String),
 }
 
-impl Command {
+impl Proposal {
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
-    pub fn decode(bytes: &[u8]) -> Result<Command, CommandError> {
+    pub fn decode(bytes: &[u8]) -> Result<Proposal, CommandError> {
         decode(bytes)
     }
 }

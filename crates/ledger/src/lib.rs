@@ -28,7 +28,7 @@ mod tentative;
 
 pub use apply::apply;
 pub use cluster_version::{CLUSTER_VERSION, Gate};
-pub use command::{COMMAND_FORMAT, Command, CommandError, Outcome};
+pub use command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
 pub use entry::{ENTRY_BYTES_MAX, Entry, EntryBody, EntryError, EntryHash, Head, Hlc, Seq};
 pub use fact::Fact;
 pub use limits::GIVEN_DAYS_KEPT;

@@ -31,9 +31,9 @@ pub struct Product {
 
 /// A small generator (splitmix64), so that every run measures the same.
 #[derive(Clone, Debug)]
-pub struct Dice(pub u64);
+pub struct SplitMix(pub u64);
 
-impl Dice {
+impl SplitMix {
     /// A number below `below`; 0 where that is 0.
     pub fn roll(&mut self, below: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -130,7 +130,7 @@ fn price(minor: i64) -> String {
 /// A book of every kind over some products. A third of what it names is `bought`, where that is
 /// given. One promotion in twenty is off a total, the best of which is given.
 pub fn promotions(products: &[&Product], bought: &[&Product], count: usize, seed: u64) -> String {
-    let mut dice = Dice(seed);
+    let mut dice = SplitMix(seed);
     let mut text = "schema = 1\n[[group]]\nid = \"totals\"\n".to_owned();
     for number in 0..count {
         let keys = promotion(products, bought, &mut dice);
@@ -142,8 +142,8 @@ pub fn promotions(products: &[&Product], bought: &[&Product], count: usize, seed
     text
 }
 
-fn promotion(products: &[&Product], bought: &[&Product], dice: &mut Dice) -> String {
-    let pick = |dice: &mut Dice| match !bought.is_empty() && dice.roll(3) == 0 {
+fn promotion(products: &[&Product], bought: &[&Product], dice: &mut SplitMix) -> String {
+    let pick = |dice: &mut SplitMix| match !bought.is_empty() && dice.roll(3) == 0 {
         true => bought[dice.roll(bought.len())],
         false => products[dice.roll(products.len())],
     };
@@ -190,7 +190,7 @@ fn promotion(products: &[&Product], bought: &[&Product], dice: &mut Dice) -> Str
 /// A pathological set: any six of twenty products for a price, 100 bundles that overlap over the
 /// same, and baskets of one to three of each product.
 pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
-    let mut dice = Dice(1);
+    let mut dice = SplitMix(1);
     let all: Vec<String> = (0..20).map(|item| format!("\"i{item}\"")).collect();
     let mut text = format!(
         "schema = 1\n[[promotion]]\nid = \"six\"\nname = \"six\"\nn_for = {{ units = 6, price = \"15.00\" }}\nitems = [{}]\n",
@@ -227,7 +227,7 @@ pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
 /// A store that was made up, for where there is no data of a real one: 20,000 items in 300
 /// categories and 8,000 baskets of one to twelve lines.
 pub fn made_up() -> (Vec<Product>, Vec<Vec<BasketLine>>) {
-    let mut dice = Dice(3);
+    let mut dice = SplitMix(3);
     let products: Vec<Product> = (0..20_000)
         .map(|id| Product {
             id: id.to_string(),

@@ -2,7 +2,7 @@
 //! whatever the basket and the book. A count and never a clock, so this holds on any machine.
 
 use money::Currency;
-use promotions::workload::{self, AT, Dice, Product};
+use promotions::workload::{self, AT, Product, SplitMix};
 use promotions::{
     Basket, CompiledBook, EVALUATION_WORK_MAX, PromotionFile, Shopper, evaluate, evaluate_counted,
     evaluate_greedily,
@@ -23,7 +23,7 @@ fn check(what: &str, book: &CompiledBook, basket: &Basket) -> u64 {
 
 /// A line of each of `items` products, `pieces` of each, at prices that differ.
 fn basket(items: usize, pieces: i64) -> Basket {
-    let mut dice = Dice(items as u64);
+    let mut dice = SplitMix(items as u64);
     let lines = (0..items).map(|item| {
         let product = Product {
             id: format!("i{item}"),

@@ -8,7 +8,7 @@ mod bodies;
 use std::time::{Duration, Instant};
 
 use money::Currency;
-use promotions::workload::{AT, Dice};
+use promotions::workload::{AT, SplitMix};
 use promotions::{CompiledBook, EVALUATION_WORK_MAX, PromotionFile, Shopper, evaluate_counted};
 
 /// Inputs of a short run.
@@ -21,13 +21,13 @@ fn number(name: &str) -> Option<u64> {
 }
 
 /// Runs a body on inputs that `input` makes, of which `input` may keep to a grammar.
-fn drive(name: &str, body: fn(&[u8]), input: fn(&mut Dice) -> Vec<u8>) {
+fn drive(name: &str, body: fn(&[u8]), input: fn(&mut SplitMix) -> Vec<u8>) {
     let long = number("FUZZ_SECONDS").map(Duration::from_secs);
     let seed = number("FUZZ_SEED").unwrap_or(match long {
         Some(_) => u64::from(std::process::id()),
         None => 1,
     });
-    let (started, mut dice, mut done) = (Instant::now(), Dice(seed), 0);
+    let (started, mut dice, mut done) = (Instant::now(), SplitMix(seed), 0);
     println!("{name}: FUZZ_SEED={seed}");
     while long.map_or(done < SHORT, |long| started.elapsed() < long) {
         let bytes = input(&mut dice);
@@ -39,14 +39,14 @@ fn drive(name: &str, body: fn(&[u8]), input: fn(&mut Dice) -> Vec<u8>) {
     println!("{name}: {done} inputs");
 }
 
-fn bytes(dice: &mut Dice) -> Vec<u8> {
+fn bytes(dice: &mut SplitMix) -> Vec<u8> {
     (0..dice.roll(BYTES_MAX))
         .map(|_| dice.roll(256) as u8)
         .collect()
 }
 
 /// A file that is right but for a few of its characters, and for lines that are gone or doubled.
-fn nearly_a_file(dice: &mut Dice) -> Vec<u8> {
+fn nearly_a_file(dice: &mut SplitMix) -> Vec<u8> {
     let mut lines: Vec<&str> = include_str!("fuzz/book.toml").lines().collect();
     for _ in 0..dice.roll(4) {
         let (from, to) = (dice.roll(lines.len()), dice.roll(lines.len()));
@@ -80,7 +80,7 @@ fn baskets() {
 fn baskets_that_were_slow_end() {
     let file = PromotionFile::parse(bodies::BOOK).expect("the book of this test can be read");
     let book = CompiledBook::compile(&file, Currency::USD).expect("and compiled");
-    let mut dice = Dice(1);
+    let mut dice = SplitMix(1);
     let inputs: Vec<Vec<u8>> = (0..300).map(|_| bytes(&mut dice)).collect();
     for number in [31, 53, 74, 122, 197, 211, 293] {
         let basket = bodies::basket_of(&inputs[number]);
@@ -91,7 +91,7 @@ fn baskets_that_were_slow_end() {
 
 /// Codes of GS1 elements and labels of scales: application identifiers, digits and separators, right or nearly
 /// so.
-fn nearly_a_code(dice: &mut Dice) -> Vec<u8> {
+fn nearly_a_code(dice: &mut SplitMix) -> Vec<u8> {
     // Net weight (310x) and the amount payable without and with its currency (392x, 393x), with as many
     // decimal places as can be said and more.
     let parts = [

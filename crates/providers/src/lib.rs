@@ -24,7 +24,7 @@ pub use network::{
 };
 pub use random::{Random, SharedRandom};
 pub use task::{
-    Abort, AbortHandle, Entered, JoinError, JoinHandle, Spawner, enter, seeded_random, spawn,
+    Abort, AbortHandle, JoinHandle, Spawner, SpawnerGuard, TaskError, enter, seeded_random, spawn,
 };
 
 /// Everything a lane needs from the world, handed over once at start.

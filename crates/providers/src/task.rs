@@ -42,14 +42,14 @@ thread_local! {
 
 /// This thread's tasks run on a [`Spawner`] while this lives.
 #[must_use]
-pub struct Entered(Option<Rc<dyn Spawner>>);
+pub struct SpawnerGuard(Option<Rc<dyn Spawner>>);
 
 /// Has everything that this thread spawns run on `spawner` until the guard is dropped.
-pub fn enter(spawner: Rc<dyn Spawner>) -> Entered {
-    Entered(SPAWNER.replace(Some(spawner)))
+pub fn enter(spawner: Rc<dyn Spawner>) -> SpawnerGuard {
+    SpawnerGuard(SPAWNER.replace(Some(spawner)))
 }
 
-impl Drop for Entered {
+impl Drop for SpawnerGuard {
     fn drop(&mut self) {
         SPAWNER.set(self.0.take());
     }
@@ -87,7 +87,7 @@ where
 }
 
 /// Tells the handle how its task ended.
-struct Report<T>(Option<oneshot::Sender<Result<T, JoinError>>>);
+struct Report<T>(Option<oneshot::Sender<Result<T, TaskError>>>);
 
 impl<T> Report<T> {
     fn send(mut self, value: T) {
@@ -101,8 +101,8 @@ impl<T> Report<T> {
 impl<T> Drop for Report<T> {
     fn drop(&mut self) {
         let error = match std::thread::panicking() {
-            true => JoinError::Panicked,
-            false => JoinError::Aborted,
+            true => TaskError::Panicked,
+            false => TaskError::Aborted,
         };
         if let Some(sender) = self.0.take() {
             let _ = sender.send(Err(error));
@@ -116,7 +116,7 @@ pub struct JoinHandle<T>(Handle<T>);
 enum Handle<T> {
     Tokio(tokio::task::JoinHandle<T>),
     Other {
-        outcome: oneshot::Receiver<Result<T, JoinError>>,
+        outcome: oneshot::Receiver<Result<T, TaskError>>,
         task: Arc<dyn Abort>,
     },
 }
@@ -131,7 +131,7 @@ impl<T> JoinHandle<T> {
 }
 
 impl<T> Future for JoinHandle<T> {
-    type Output = Result<T, JoinError>;
+    type Output = Result<T, TaskError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         match &mut self.0 {
@@ -139,20 +139,20 @@ impl<T> Future for JoinHandle<T> {
                 Pin::new(handle)
                     .poll(cx)
                     .map_err(|error| match error.is_panic() {
-                        true => JoinError::Panicked,
-                        false => JoinError::Aborted,
+                        true => TaskError::Panicked,
+                        false => TaskError::Aborted,
                     })
             }
             Handle::Other { outcome, .. } => Pin::new(outcome)
                 .poll(cx)
-                .map(|told| told.unwrap_or(Err(JoinError::Aborted))),
+                .map(|told| told.unwrap_or(Err(TaskError::Aborted))),
         }
     }
 }
 
 /// Why a task has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum JoinError {
+pub enum TaskError {
     #[error("the task was ended before it was done")]
     Aborted,
     #[error("the task panicked")]

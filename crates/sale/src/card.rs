@@ -16,7 +16,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Action, EmployeeId, plain_brand};
+use catalog::{EmployeeId, Permission, plain_brand};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -473,7 +473,7 @@ pub(crate) fn leave(
     let doubt = open.doubt.as_ref().ok_or_else(|| Refusal::CardOpen {
         amount: open.ask.work.amount(),
     })?;
-    who.may(Action::LeaveCard, ctx)?;
+    who.may(Permission::LeaveCard, ctx)?;
     Ok(vec![Event::CardLeft {
         ask: Box::new(open.ask.clone()),
         doubt: doubt.clone(),

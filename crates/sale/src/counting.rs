@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Action, Settings};
+use catalog::{Permission, Settings};
 use money::{Currency, Money};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -126,7 +126,7 @@ pub(crate) fn count(
     counted: &[CountedCash],
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::CountDrawer, ctx)?;
+    who.may(Permission::CountDrawer, ctx)?;
     let drawer = register.drawer.as_ref().ok_or(Refusal::NoDrawer)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);

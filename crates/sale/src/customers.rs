@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Action, Customer, CustomerField, CustomerId, ItemCode};
+use catalog::{Customer, CustomerField, CustomerId, ItemCode, Permission};
 
 use crate::decide::{Decision, bounded, selling, with_cart};
 use crate::lines::holds_card_number;
@@ -181,7 +181,7 @@ fn merge(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::MergeCustomers, ctx)?;
+    who.may(Permission::MergeCustomers, ctx)?;
     let (from, into) = (find(from, ctx)?, find(into, ctx)?);
     if from.id == into.id {
         return Err(Refusal::SameCustomer {
@@ -205,7 +205,7 @@ fn erase(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::EraseCustomer, ctx)?;
+    who.may(Permission::EraseCustomer, ctx)?;
     let found = find(customer, ctx)?;
     not_in_sale(register, &found.id)?;
     accounts::nothing_owed(&found.id, ctx)?;
@@ -236,10 +236,10 @@ fn may_say<'f>(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let actions = fields.map(|field| match field.is_worth_money() {
-        true => Action::GrantCustomer,
-        false => Action::EditCustomer,
+        true => Permission::GrantCustomer,
+        false => Permission::EditCustomer,
     });
-    let actions: BTreeSet<Action> = actions.chain([Action::EditCustomer]).collect();
+    let actions: BTreeSet<Permission> = actions.chain([Permission::EditCustomer]).collect();
     actions
         .into_iter()
         .try_for_each(|action| who.may(action, ctx))

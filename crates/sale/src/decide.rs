@@ -1,6 +1,6 @@
 //! Turns a command into events or a refusal. Changes nothing itself.
 
-use catalog::{Action, Employee, Reference};
+use catalog::{Employee, Permission, Reference};
 use money::{Money, Quantity, Unit};
 use promotions::CompiledBook;
 
@@ -425,7 +425,7 @@ fn void_cart(register: &Register, who: &Who<'_>, reason: &str, ctx: &Context<'_>
     if let Some(refusal) = paying(cart) {
         return Err(refusal);
     }
-    who.may(Action::VoidSale, ctx)?;
+    who.may(Permission::VoidSale, ctx)?;
     Ok(vec![Event::CartVoided {
         cart: cart.id,
         reason: people::reasoned(reason)?,

@@ -1,6 +1,6 @@
 //! The cash drawer and the business day.
 
-use catalog::{Action, EmployeeId, Settings};
+use catalog::{EmployeeId, Permission, Settings};
 use money::{Currency, Money};
 
 use crate::decide::{Decision, bounded, parse_amount};
@@ -41,7 +41,7 @@ pub(crate) fn open_day(
     day: Option<&BusinessDay>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::OpenDay, ctx)?;
+    who.may(Permission::OpenDay, ctx)?;
     if let Some(open) = &register.day {
         return Err(Refusal::DayOpen { day: open.clone() });
     }
@@ -58,7 +58,7 @@ pub(crate) fn open_day(
 }
 
 pub(crate) fn close_day(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Action::CloseDay, ctx)?;
+    who.may(Permission::CloseDay, ctx)?;
     let day = register.day.clone().ok_or(Refusal::NoDayOpen)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
@@ -81,7 +81,7 @@ pub(crate) fn close_store(
     day: Option<&BusinessDay>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::CloseStore, ctx)?;
+    who.may(Permission::CloseStore, ctx)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
@@ -108,7 +108,7 @@ pub(crate) fn open_drawer(
     float: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::OpenDrawer, ctx)?;
+    who.may(Permission::OpenDrawer, ctx)?;
     if register.drawer.is_some() {
         return Err(Refusal::DrawerOpen);
     }
@@ -125,7 +125,7 @@ pub(crate) fn assign(
     employee: &EmployeeId,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::AssignDrawer, ctx)?;
+    who.may(Permission::AssignDrawer, ctx)?;
     if register.drawer.is_none() {
         return Err(Refusal::NoDrawer);
     }
@@ -146,7 +146,7 @@ pub(crate) fn no_sale(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::NoSale, ctx)?;
+    who.may(Permission::NoSale, ctx)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
@@ -167,9 +167,9 @@ pub(crate) fn move_cash(
     ctx: &Context<'_>,
 ) -> Decision {
     let (action, reason) = match movement {
-        CashMovement::Drop => (Action::Drop, bounded(reason)),
-        CashMovement::PayIn => (Action::PayIn, reasoned(reason)?),
-        CashMovement::PayOut => (Action::PayOut, reasoned(reason)?),
+        CashMovement::Drop => (Permission::Drop, bounded(reason)),
+        CashMovement::PayIn => (Permission::PayIn, reasoned(reason)?),
+        CashMovement::PayOut => (Permission::PayOut, reasoned(reason)?),
     };
     who.may(action, ctx)?;
     let drawer = register.drawer.as_ref().ok_or(Refusal::NoDrawer)?;
@@ -185,7 +185,7 @@ pub(crate) fn move_cash(
     let out = movement != CashMovement::PayIn;
     // A refusal would reveal the expected contents of the drawer, which nobody may know before the count. The
     // count will find a typing mistake.
-    let is_told = who.cashier.role >= settings.role_for(Action::ReportX);
+    let is_told = who.cashier.role >= settings.role_for(Permission::ReportX);
     if out && is_told && amount.minor() > drawer.cash_minor {
         return Err(Refusal::amount(Reason::MoreThanInDrawer(amount)));
     }
@@ -214,7 +214,7 @@ pub(crate) fn drop_of(
     let Some((of, currency)) = named else {
         return move_cash(register, who, CashMovement::Drop, amount, "", ctx);
     };
-    who.may(Action::Drop, ctx)?;
+    who.may(Permission::Drop, ctx)?;
     is_theirs(register, who, &settings)?;
     let amount = moved(amount, currency)?;
     if amount.is_zero() {
@@ -229,7 +229,7 @@ pub(crate) fn drop_of(
 }
 
 pub(crate) fn report_z(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Action::ReportZ, ctx)?;
+    who.may(Permission::ReportZ, ctx)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }

@@ -3,7 +3,7 @@
 //! An empty is identified by the code of the item that was in it. Its deposit is that of the item, of the
 //! deposit items linked to it, or the price of the deposit item itself.
 
-use catalog::{Action, Item, ItemId, Selling};
+use catalog::{Item, ItemId, Permission, Selling};
 use money::Money;
 use promotions::CompiledBook;
 
@@ -26,7 +26,7 @@ pub(crate) fn take_back(
     quantity: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::ReturnEmpties, ctx)?;
+    who.may(Permission::ReturnEmpties, ctx)?;
     let cart = register.cart.as_ref();
     if let Some(refusal) = cart.and_then(paying) {
         return Err(refusal);

@@ -1,6 +1,6 @@
 //! Changes to lines: quantity, price, tax, notes, and voids.
 
-use catalog::{Action, TaxId};
+use catalog::{Permission, TaxId};
 use money::{Money, Rounding};
 
 use crate::decide::{
@@ -30,7 +30,7 @@ pub(crate) fn decide(
         Command::VoidLine { line } => {
             let cart = selling(register)?;
             let found = goods::own_line(line_of(cart, *line)?)?;
-            who.may(Action::VoidLine, ctx)?;
+            who.may(Permission::VoidLine, ctx)?;
             let along = goods::lines_along(cart, *line);
             let voided = [found].into_iter().chain(along).map(|line| line.number);
             let cart = cart.id;
@@ -70,7 +70,7 @@ fn set_quantity(
 ) -> Decision {
     let cart = selling(register)?;
     let found = goods::own_line(sold_line(cart, line)?)?;
-    who.may(Action::ChangeQuantity, ctx)?;
+    who.may(Permission::ChangeQuantity, ctx)?;
     let quantity = parse_quantity(quantity, found.quantity.unit())?;
     let quantity = goods::net(quantity, found.detail.tare_grams)?;
     goods::one_piece(found, quantity, ctx)?;
@@ -112,7 +112,7 @@ fn override_price(
     let cart = selling(register)?;
     let found = sold_line(cart, line)?;
     gift_cards::costs_what_it_holds(found)?;
-    who.may(Action::OverridePrice, ctx)?;
+    who.may(Permission::OverridePrice, ctx)?;
     let unit_price = parse_amount(unit_price, found.unit_price)?;
     bounded_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::amount)?;
     let whole = usual_price(cart, found, ctx) - unit_price;
@@ -151,7 +151,7 @@ fn override_tax(
 ) -> Decision {
     let cart = selling(register)?;
     sold_line(cart, line)?;
-    who.may(Action::OverrideTax, ctx)?;
+    who.may(Permission::OverrideTax, ctx)?;
     let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {
         tax: tax.to_string(),
     })?;

@@ -1,6 +1,6 @@
 //! Authorization: roles, approvals, reasons.
 
-use catalog::{Action, EmployeeId, Role, RoleLimits};
+use catalog::{EmployeeId, Permission, Role, RoleLimits};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -36,7 +36,7 @@ impl Who<'_> {
     }
 
     /// Refuses an action that neither of them may do.
-    pub fn may(&self, action: Action, ctx: &Context<'_>) -> Result<(), Refusal> {
+    pub fn may(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
         let needs = ctx.reference.settings().role_for(action);
         match self.role() >= needs {
             true => Ok(()),

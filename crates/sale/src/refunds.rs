@@ -13,7 +13,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Action, CustomerId};
+use catalog::{CustomerId, Permission};
 use money::{Currency, Money};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -401,7 +401,7 @@ pub(crate) fn otherwise(
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    who.may(Action::RefundOtherwise, ctx)?;
+    who.may(Permission::RefundOtherwise, ctx)?;
     Ok(vec![Event::RefundOtherwise {
         cart: cart.id,
         reason: OverrideReason {

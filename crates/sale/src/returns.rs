@@ -12,7 +12,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::Action;
+use catalog::Permission;
 use money::{Money, Quantity, Rounding, Unit, apportion};
 use promotions::{Pricing, ReturnPolicy};
 use schemars::JsonSchema;
@@ -124,7 +124,7 @@ pub(crate) fn take_back(
 ) -> Decision {
     // Before any refusal, so that the person who approves sees what head office knows.
     ctx.needs_return(register, asked.receipt, asked.line);
-    who.may(Action::Return, ctx)?;
+    who.may(Permission::Return, ctx)?;
     if let Some(refusal) = register.cart.as_ref().and_then(paying) {
         return Err(refusal);
     }

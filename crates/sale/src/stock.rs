@@ -3,7 +3,7 @@
 //! Every movement says what it adds. A count adds the difference between what was there and what the lane
 //! expected. So sales that other lanes share later still count, and movements can be applied in any order.
 
-use catalog::{Action, ItemId};
+use catalog::{ItemId, Permission};
 use money::{Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -38,12 +38,14 @@ pub enum StockWork {
 }
 
 impl StockWork {
-    fn action(&self) -> Action {
+    fn action(&self) -> Permission {
         match self {
-            StockWork::Receive { .. } => Action::ReceiveStock,
-            StockWork::Count => Action::CountStock,
-            StockWork::Adjust { .. } => Action::AdjustStock,
-            StockWork::TransferIn { .. } | StockWork::TransferOut { .. } => Action::TransferStock,
+            StockWork::Receive { .. } => Permission::ReceiveStock,
+            StockWork::Count => Permission::CountStock,
+            StockWork::Adjust { .. } => Permission::AdjustStock,
+            StockWork::TransferIn { .. } | StockWork::TransferOut { .. } => {
+                Permission::TransferStock
+            }
         }
     }
 

@@ -7,7 +7,7 @@
 //! customer collects. Both are suspended in the same way, with what was paid so far, and resumed to complete
 //! the sale. A quote that is resumed after its day gets current prices.
 
-use catalog::Action;
+use catalog::Permission;
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -61,7 +61,7 @@ pub(crate) fn is_slip(text: &str) -> bool {
 
 pub(crate) fn suspend(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    who.may(Action::Suspend, ctx)?;
+    who.may(Permission::Suspend, ctx)?;
     offline::none_stored(cart)?;
     Ok(put_aside(register, who, cart.clone(), ctx))
 }
@@ -84,7 +84,7 @@ pub(crate) fn keep(
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    who.may(Action::Suspend, ctx)?;
+    who.may(Permission::Suspend, ctx)?;
     offline::none_stored(cart)?;
     if cart.live_lines().next().is_none() {
         return Err(Refusal::NothingToPay);
@@ -119,7 +119,7 @@ pub(crate) fn resume(
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    who.may(Action::Resume, ctx)?;
+    who.may(Permission::Resume, ctx)?;
     let slip = slip.trim();
     let open: Option<Cart> = ctx.queries.suspended(slip);
     let mut open = open.ok_or_else(|| Refusal::UnknownSlip {

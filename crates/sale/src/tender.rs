@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use catalog::{Action, Settings};
+use catalog::{Permission, Settings};
 use money::{Money, Rounding};
 use promotions::CompiledBook;
 use schemars::JsonSchema;
@@ -453,7 +453,7 @@ pub(crate) fn pay_with(
             vouchers::spend_voucher(&paying.cart, number, amount, most, ctx)?
         }
         PayWith::Cheque { number } => {
-            who.may(Action::TakeCheque, ctx)?;
+            who.may(Permission::TakeCheque, ctx)?;
             Tender::Cheque {
                 number: number_of(number)?,
                 amount,

@@ -5,7 +5,7 @@
 //! lane that was killed is still in training when it restarts. Signing in or out, suspending sales and using
 //! the card terminal are not possible, because they have effects outside the register.
 
-use catalog::{Action, EmployeeId};
+use catalog::{EmployeeId, Permission};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +46,7 @@ impl Training {
 }
 
 pub(crate) fn begin(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Action::Train, ctx)?;
+    who.may(Permission::Train, ctx)?;
     if register.training.is_some() {
         return Err(Refusal::InTraining);
     }
@@ -60,7 +60,7 @@ pub(crate) fn begin(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> De
 }
 
 pub(crate) fn end(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Action::Train, ctx)?;
+    who.may(Permission::Train, ctx)?;
     match register.training {
         Some(_) => Ok(vec![Event::TrainingEnded {
             by: who.id(),

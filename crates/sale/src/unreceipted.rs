@@ -5,7 +5,7 @@
 //! gives none ([`crate::Rights::may_spend`]), because other lanes may be using up the day's limit. If two lanes
 //! exceed it at the same moment, the books report it.
 
-use catalog::{Action, CustomerId, EmployeeId, UnreceiptedReturns};
+use catalog::{CustomerId, EmployeeId, Permission, UnreceiptedReturns};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -77,7 +77,7 @@ pub(crate) fn take_back(
     asked: &Asked<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Action::ReturnUnreceipted, ctx)?;
+    who.may(Permission::ReturnUnreceipted, ctx)?;
     let cart = register.cart.as_ref();
     if let Some(refusal) = cart.and_then(paying) {
         return Err(refusal);

@@ -11,7 +11,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::Action;
+use catalog::Permission;
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -84,7 +84,7 @@ pub(crate) fn void(
     }
     // Whether some of it came back in another store.
     ctx.needs_receipt(receipt);
-    who.may(Action::VoidReceipt, ctx)?;
+    who.may(Permission::VoidReceipt, ctx)?;
     let reason = OverrideReason {
         by: who.id(),
         reason: reasoned(reason)?,

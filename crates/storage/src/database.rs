@@ -40,7 +40,7 @@ pub enum Durability {
 
 /// What a database is for, and what is in a new one.
 #[derive(Debug)]
-pub struct Kind {
+pub struct DatabaseKind {
     pub file: &'static str,
     /// SQLite's `application_id`, so that no other program's file is taken for ours.
     pub application_id: i64,
@@ -74,7 +74,7 @@ pub struct Limits {
 #[derive(Clone)]
 pub struct Database {
     disk: SharedDisk,
-    kind: &'static Kind,
+    kind: &'static DatabaseKind,
     location: Arc<SqliteLocation>,
     damage: DamageMet,
 }
@@ -133,7 +133,7 @@ enum Found {
 /// The returned connection is the one that writes.
 pub fn open(
     disk: &SharedDisk,
-    kind: &'static Kind,
+    kind: &'static DatabaseKind,
     limits: Limits,
 ) -> Result<(Database, Connection, Option<SetAside>), StorageError> {
     let database = Database {
@@ -257,7 +257,7 @@ impl Database {
     /// write-ahead log goes through a rollback journal: were its removal lost with the power, the
     /// next start would roll everything back that was written since.
     fn begin(&self, connection: Connection) -> Result<Connection, StorageError> {
-        let Kind {
+        let DatabaseKind {
             application_id,
             schema_version,
             schema,

@@ -19,7 +19,7 @@ use rusqlite::{Connection, OptionalExtension, params};
 use sale::{LaneId, StoreId};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::database::{self, Checkpointer, Database, Durability, Kind, Limits};
+use crate::database::{self, Checkpointer, Database, DatabaseKind, Durability, Limits};
 use crate::{SetAside, StorageError};
 
 /// Batches of copies that may wait for the worker; more wait at the caller.
@@ -27,7 +27,7 @@ const QUEUE_REQUESTS_MAX: usize = 1024;
 /// Batches of copies that share one commit at most.
 const GROUP_REQUESTS_MAX: usize = 256;
 
-pub(crate) const JOURNAL: Kind = Kind {
+pub(crate) const JOURNAL: DatabaseKind = DatabaseKind {
     file: "journal.db",
     application_id: 0x4c4e_4d4a, // LNMJ
     schema_version: 1,

@@ -20,7 +20,7 @@ mod state;
 mod sums;
 
 pub use database::{
-    DamageMet, Database, Durability, Kind as DatabaseKind, Limits, nothing_to_verify,
+    DamageMet, Database, DatabaseKind, Durability, Limits, nothing_to_verify,
     open as open_database, transact,
 };
 pub use error::{SetAside, StorageError};

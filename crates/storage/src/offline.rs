@@ -12,7 +12,7 @@ use rusqlite::{Connection, OpenFlags};
 use sale::LaneId;
 
 use crate::StorageError;
-use crate::database::{Kind, connect, is_damage};
+use crate::database::{DatabaseKind, connect, is_damage};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
 use crate::state::{self, STATE, Vouch};
@@ -92,7 +92,7 @@ pub struct ReadOnly {
 
 impl ReadOnly {
     /// Opens the database of `kind` in `folder` as it is now.
-    pub fn open(folder: &Path, kind: &Kind) -> Result<ReadOnly, StorageError> {
+    pub fn open(folder: &Path, kind: &DatabaseKind) -> Result<ReadOnly, StorageError> {
         let location = SqliteLocation {
             path: folder.join(kind.file),
             vfs: None,
@@ -144,7 +144,7 @@ impl ReadOnly {
     }
 
     /// Looks for damage that SQLite cannot see.
-    fn verify(&self, kind: &Kind) -> Result<(), StorageError> {
+    fn verify(&self, kind: &DatabaseKind) -> Result<(), StorageError> {
         match (kind.verify)(&self.connection) {
             Ok(None) => Ok(()),
             Ok(Some(flaw)) => Err(self.damaged(&flaw)),

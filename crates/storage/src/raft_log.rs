@@ -15,7 +15,7 @@ use providers::SharedDisk;
 use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::mpsc;
 
-use crate::database::{self, Checkpointer, DamageMet, Database, Durability, Kind, Limits};
+use crate::database::{self, Checkpointer, DamageMet, Database, DatabaseKind, Durability, Limits};
 use crate::journal::lock;
 use crate::sums::{self, sum_of};
 use crate::{Room, SetAside, StorageError};
@@ -27,7 +27,7 @@ const GROUP_WRITES_MAX: usize = 512;
 /// Entries removed by one commit while nothing else waits.
 const PURGE_ENTRIES_MAX: u64 = 1000;
 
-pub(crate) const RAFT_LOG: Kind = Kind {
+pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
     file: "raft.db",
     application_id: 0x4c4e_4d52, // LNMR
     schema_version: 1,

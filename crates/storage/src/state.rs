@@ -15,7 +15,7 @@ use ledger::{Row, Table, TableError, Tables};
 use providers::SharedDisk;
 use rusqlite::{Connection, params};
 
-use crate::database::{self, Database, Durability, Kind, Limits, run_cached};
+use crate::database::{self, Database, DatabaseKind, Durability, Limits, run_cached};
 use crate::journal::lock;
 use crate::sums::{self, sum_of};
 use crate::{RowKey, SetAside, SnapshotFile, StorageError};
@@ -31,7 +31,7 @@ pub(crate) const PRIVATE: u8 = 0;
 /// The private row that holds the applied index, a big-endian u64.
 const APPLIED: &str = "applied-index";
 
-pub(crate) const STATE: Kind = Kind {
+pub(crate) const STATE: DatabaseKind = DatabaseKind {
     file: "store.db",
     application_id: 0x4c4e_4d53, // LNMS
     schema_version: 1,

@@ -9,7 +9,7 @@ mod link;
 mod shipper;
 mod taker;
 
-pub use link::{HqError, HqLink};
+pub use link::{HqLink, HqLinkError};
 pub use shipper::{
     BATCH_BYTES_MAX, Committed, CommittedError, ShipStatus, ShippedStore, Shipper, ShipperParts,
 };

@@ -9,25 +9,32 @@ use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqReceipt, ReturnHeld};
 pub trait HqLink: Send + Sync + 'static {
     /// Delivers a batch. Succeeds once head office holds it durably. After an error nobody knows
     /// whether it does; delivering the batch again is safe.
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqError>;
+    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError>;
 
     /// The first publication for this store behind number `after`, which says at the same time that
     /// the store has taken everything up to there. `None`: there is nothing new.
-    async fn published(&self, store: StoreId, after: u64)
-    -> Result<Option<HqPublication>, HqError>;
+    async fn published(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqLinkError>;
 
     /// A receipt of any store by what its barcode says, with what of it came back in other stores than this one.
     /// `None`: no store has sent it.
-    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError>;
+    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError>;
 
     /// Has head office keep goods for a sale of this store that takes them back. After an error nobody knows
     /// whether it does; asking again is safe.
-    async fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqError>;
+    async fn hold_return(
+        &self,
+        store: StoreId,
+        keep: HoldReturn,
+    ) -> Result<ReturnHeld, HqLinkError>;
 }
 
 /// Why a batch was not acknowledged, or a question not answered, in words for a person at a lane.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum HqError {
+pub enum HqLinkError {
     #[error("head office cannot be reached: {0}")]
     Unreachable(String),
     #[error("head office refused the store: {0}")]

@@ -21,7 +21,7 @@ use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::watch;
 use wire::{HQ_BATCH_ENTRIES_MAX, HqAck, HqBatch, HqEntry, HqLane};
 
-use crate::{HqError, HqLink};
+use crate::{HqLink, HqLinkError};
 
 /// The most bytes of entries in one batch; a batch of one entry may be larger.
 pub const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -123,7 +123,7 @@ enum Event {
         sent: usize,
         /// The number of the last of them; 0 for none.
         last: u64,
-        answer: Result<HqAck, HqError>,
+        answer: Result<HqAck, HqLinkError>,
     },
     CursorMoved(Result<(), CommittedError>),
     Rested,
@@ -289,7 +289,7 @@ impl Shipper {
         let (link, clock) = (self.link.clone(), self.clock.clone());
         self.begin(async move {
             let answer = timeout(clock.as_ref(), ATTEMPT_MAX, link.deliver(batch)).await;
-            let late = || HqError::Unreachable(format!("no answer within {ATTEMPT_MAX:?}"));
+            let late = || HqLinkError::Unreachable(format!("no answer within {ATTEMPT_MAX:?}"));
             let answer = answer.unwrap_or_else(|| Err(late()));
             Event::Delivered { sent, last, answer }
         });

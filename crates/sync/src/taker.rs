@@ -20,7 +20,7 @@ use tokio::sync::watch;
 use wire::HqPublication;
 
 use crate::shipper::backoff;
-use crate::{CommittedError, HqError, HqLink, ShipStatus};
+use crate::{CommittedError, HqLink, HqLinkError, ShipStatus};
 
 /// How often head office is asked while it says of itself nothing new: with each batch that it
 /// acknowledges it says how far it has come, so that this matters where nothing is sold.
@@ -76,7 +76,7 @@ enum Event {
     Told,
     Answered {
         after: u64,
-        answer: Result<Option<HqPublication>, HqError>,
+        answer: Result<Option<HqPublication>, HqLinkError>,
     },
     Taken {
         number: u64,
@@ -208,13 +208,13 @@ impl Taker {
         self.begin(async move {
             let asked = link.published(store, after);
             let answer = timeout(clock.as_ref(), ATTEMPT_MAX, asked).await;
-            let late = || HqError::Unreachable(format!("no answer within {ATTEMPT_MAX:?}"));
+            let late = || HqLinkError::Unreachable(format!("no answer within {ATTEMPT_MAX:?}"));
             let answer = answer.unwrap_or_else(|| Err(late()));
             Event::Answered { after, answer }
         });
     }
 
-    fn answered(&mut self, after: u64, answer: Result<Option<HqPublication>, HqError>) {
+    fn answered(&mut self, after: u64, answer: Result<Option<HqPublication>, HqLinkError>) {
         match answer {
             Ok(Some(publication)) if publication.number > after => self.take(after, publication),
             Ok(Some(publication)) => {

@@ -34,12 +34,12 @@ pub trait Till {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
-    pub scenario: Vec<Scenario>,
+    pub scenario: Vec<SaleScript>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Scenario {
+pub struct SaleScript {
     pub name: String,
     /// Run against a lane's process, too.
     #[serde(default)]
@@ -66,16 +66,16 @@ pub struct Scenario {
     lane: Vec<String>,
 }
 
-impl Scenario {
+impl SaleScript {
     /// The same at the lane with another number than 3, for which scenarios are written.
-    pub fn at_lane(&self, number: u32) -> Scenario {
+    pub fn at_lane(&self, number: u32) -> SaleScript {
         let words = |text: &String| {
             let receipts = text.replace("3-0", &format!("{number}-0"));
             let slips = receipts.replace("S3-", &format!("S{number}-"));
             slips.replace("K3-", &format!("K{number}-"))
         };
         let rows = |rows: &Vec<String>| rows.iter().map(words).collect();
-        Scenario {
+        SaleScript {
             given: words(&self.given),
             when: words(&self.when),
             then: self.then.as_ref().map(words),
@@ -92,7 +92,7 @@ impl Scenario {
 }
 
 /// What differs from what the scenario expects; empty where nothing does.
-pub fn run(scenario: &Scenario, till: &mut dyn Till) -> Vec<String> {
+pub fn run(scenario: &SaleScript, till: &mut dyn Till) -> Vec<String> {
     let mut wrong = Vec::new();
     let rows = [
         &scenario.price,
@@ -431,7 +431,7 @@ fn state(register: &Register) -> Vec<String> {
 }
 
 /// The scenarios of each file.
-pub fn files() -> Vec<(String, Vec<Scenario>)> {
+pub fn files() -> Vec<(String, Vec<SaleScript>)> {
     let folder: PathBuf = [
         env!("CARGO_MANIFEST_DIR"),
         "..",
@@ -457,7 +457,7 @@ pub fn files() -> Vec<(String, Vec<Scenario>)> {
 }
 
 /// A failure as a person reads it.
-pub fn failure(file: &str, scenario: &Scenario, wrong: &[String]) -> String {
+pub fn failure(file: &str, scenario: &SaleScript, wrong: &[String]) -> String {
     format!(
         "\n{file}: {}\n  given {}\n  when  {}\n    {}\n",
         scenario.name,

@@ -104,8 +104,6 @@ pub fn said_later(register: &Register, text: &str) -> (CardStored, CardAnswer) {
 /// Reads a command as the head of this file describes.
 pub fn command(text: &str) -> Command {
     let words: Vec<&str> = text.split_whitespace().collect();
-    let own = |text: &str| text.to_owned();
-    let line = |text: &str| text.parse().unwrap();
     match words.as_slice() {
         ["in", employee, pin] => Command::SignIn {
             employee: EmployeeId::from(*employee),
@@ -140,6 +138,15 @@ pub fn command(text: &str) -> Command {
             until: rest.first().map(|day| BusinessDay(own(day))),
         },
         ["resume", slip] => Command::Resume { slip: own(slip) },
+        ["train"] => Command::BeginTraining,
+        ["train", "off"] => Command::EndTraining,
+        ["out"] => Command::SignOut,
+        _ => day_command(&words),
+    }
+}
+
+fn day_command(words: &[&str]) -> Command {
+    match words {
         ["open", "day"] => Command::OpenDay { day: None },
         ["open", "day", day] => Command::OpenDay {
             day: Some(BusinessDay(own(day))),
@@ -187,6 +194,13 @@ pub fn command(text: &str) -> Command {
                 })
                 .collect(),
         },
+        ["z"] => Command::ReportZ,
+        _ => return_command(words),
+    }
+}
+
+fn return_command(words: &[&str]) -> Command {
+    match words {
         ["return", receipt, number] => take_back(receipt, number, None),
         ["return", receipt, number, "x", quantity] => {
             take_back(receipt, number, Some(own(quantity)))
@@ -211,16 +225,18 @@ pub fn command(text: &str) -> Command {
             reason: why.join(" "),
         },
         ["stock", work, code, "x", quantity, rest @ ..] => stock(work, code, quantity, rest),
-        ["train"] => Command::BeginTraining,
-        ["train", "off"] => Command::EndTraining,
+        ["void", "receipt", receipt, why @ ..] => Command::VoidReceipt {
+            receipt: own(receipt),
+            reason: why.join(" "),
+        },
+        _ => cart_command(words),
+    }
+}
+
+fn cart_command(words: &[&str]) -> Command {
+    match words {
         ["sell", code, rest @ ..] => sell(code, rest),
         ["born", day] => Command::ConfirmBirth { born: own(day) },
-        ["with", kind, rest @ ..] => pay(kind, rest),
-        ["untender", number] => Command::VoidTender {
-            number: line(number),
-        },
-        ["z"] => Command::ReportZ,
-        ["out"] => Command::SignOut,
         ["open"] => Command::OpenCart { reference: None },
         ["open", reference] => Command::OpenCart {
             reference: Some(own(reference)),
@@ -242,10 +258,6 @@ pub fn command(text: &str) -> Command {
             reason: own("left the shop"),
         },
         ["void", "sale", "without", "a", "reason"] => Command::VoidCart { reason: own("") },
-        ["void", "receipt", receipt, why @ ..] => Command::VoidReceipt {
-            receipt: own(receipt),
-            reason: why.join(" "),
-        },
         ["void", number] => Command::VoidLine { line: line(number) },
         ["price", number, unit_price] => Command::OverridePrice {
             line: line(number),
@@ -255,6 +267,12 @@ pub fn command(text: &str) -> Command {
         ["age", years] => Command::ConfirmAge {
             years: years.parse().unwrap(),
         },
+        _ => customer_command(words),
+    }
+}
+
+fn customer_command(words: &[&str]) -> Command {
+    match words {
         ["new", "customer", rest @ ..] => {
             let number = rest.first().filter(|word| !word.contains('='));
             Command::CreateCustomer {
@@ -282,6 +300,16 @@ pub fn command(text: &str) -> Command {
         ["customer", id] => Command::SetCustomer {
             customer: CustomerId::from(*id),
         },
+        _ => payment_command(words),
+    }
+}
+
+fn payment_command(words: &[&str]) -> Command {
+    match words {
+        ["with", kind, rest @ ..] => pay(kind, rest),
+        ["untender", number] => Command::VoidTender {
+            number: line(number),
+        },
         ["cash"] => Command::TenderCash { amount: None },
         ["cash", amount] => Command::TenderCash {
             amount: Some(own(amount)),
@@ -307,8 +335,16 @@ pub fn command(text: &str) -> Command {
         ["leave", "card", why @ ..] => Command::LeaveCard {
             reason: why.join(" "),
         },
-        _ => panic!("'{text}' is no command"),
+        _ => panic!("'{}' is no command", words.join(" ")),
     }
+}
+
+fn own(text: &str) -> String {
+    text.to_owned()
+}
+
+fn line(text: &str) -> u32 {
+    text.parse().unwrap()
 }
 
 fn off(line: Option<u32>, much: &str, why: &[&str]) -> Command {
@@ -435,9 +471,6 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
 /// An event in a few words.
 pub fn show(event: &Event) -> String {
     match event {
-        Event::SignedIn { name, role, .. } => format!("{name} in as {role:?}"),
-        Event::SignInFailed { employee, .. } => format!("wrong PIN for {employee}"),
-        Event::SignedOut { .. } => "out".to_owned(),
         Event::CartOpened {
             cart,
             book,
@@ -492,6 +525,12 @@ pub fn show(event: &Event) -> String {
             format!("line {line} now at {unit_price} by {by}: {why}")
         }
         Event::LineVoided { line, .. } => format!("line {line} void"),
+        _ => show_cart(event),
+    }
+}
+
+fn show_cart(event: &Event) -> String {
+    match event {
         Event::AgeConfirmed { years, by, .. } => format!("age {years} seen by {by}"),
         Event::CustomerSet { name, tier, .. } => format!("customer {name}, {tier:?}"),
         Event::CustomerUnset { .. } => "no customer".to_owned(),
@@ -499,19 +538,6 @@ pub fn show(event: &Event) -> String {
         Event::Tendered { tender, .. } => format!("{} {}", tender.kind(), tender.amount()),
         Event::TendersReturned { .. } => "tenders returned".to_owned(),
         Event::CartVoided { reason, .. } => format!("cart void: {reason}"),
-        Event::Approved {
-            by, command, lane, ..
-        } => {
-            let lane = lane.map_or(String::new(), |lane| format!(" at lane {lane}"));
-            format!("{by} approved {command}{lane}")
-        }
-        Event::Vouched {
-            by,
-            lane,
-            command,
-            reason,
-            ..
-        } => format!("{by} approved {command} for lane {lane}: {reason}"),
         Event::TaxOverridden { line, tax, .. } => format!("line {line} now taxed {}", tax.id),
         Event::Noted { line, text, .. } => match line {
             Some(line) => format!("line {line} noted: {text}"),
@@ -527,6 +553,67 @@ pub fn show(event: &Event) -> String {
             format!("{slip} put aside{kept}, {} lines", open.lines.len())
         }
         Event::Resumed { slip, open, .. } => format!("{slip} goes on, {} lines", open.lines.len()),
+        Event::CouponTaken { coupon, .. } => format!("coupon {coupon}"),
+        Event::CouponReturned { number, .. } => format!("coupon {number} handed back"),
+        Event::DiscountGiven { discount, .. } => {
+            let off = match discount.off {
+                HandOff::Percent(rate) => rate.to_string(),
+                HandOff::Amount(amount) => amount.to_string(),
+            };
+            let place = discount
+                .line
+                .map_or("the sale".to_owned(), |l| format!("line {l}"));
+            format!("{off} off {place} by {}: {}", discount.by, discount.reason)
+        }
+        Event::DiscountVoided { number, .. } => format!("discount {number} taken back"),
+        Event::Completed { receipt, .. } => format!(
+            "receipt {}, total {}, change {}",
+            receipt.id, receipt.totals.total, receipt.change
+        ),
+        _ => show_pricing(event),
+    }
+}
+
+fn show_pricing(event: &Event) -> String {
+    match event {
+        Event::TenderQuoted {
+            tender,
+            before,
+            due,
+            ..
+        } => format!(
+            "{before} with {} is {due}",
+            tender.as_deref().unwrap_or("any")
+        ),
+        Event::LimitsKnown { rights, given, .. } => {
+            let words = |counts: &BTreeMap<String, u32>| -> String {
+                let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
+                counts.collect()
+            };
+            format!("left{} given{}", words(rights), words(given))
+        }
+        Event::Requoted {
+            book,
+            prices,
+            before,
+            due,
+            ..
+        } => {
+            let prices = prices
+                .iter()
+                .map(|(line, price)| format!(" {line}:{price}"));
+            let prices: String = prices.collect();
+            format!("quoted anew by book {}{prices}: {before} is {due}", book.0)
+        }
+        Event::RefundOtherwise { reason, .. } => {
+            format!("money back otherwise by {}: {}", reason.by, reason.reason)
+        }
+        _ => show_day(event),
+    }
+}
+
+fn show_day(event: &Event) -> String {
+    match event {
         Event::DayOpened { day, .. } => format!("day {day} open"),
         Event::DayClosed {
             day,
@@ -565,52 +652,17 @@ pub fn show(event: &Event) -> String {
                 .collect();
             format!("counted {counted} of {expected}{others}")
         }
-        Event::TenderVoided { number, .. } => format!("tender {number} given back"),
-        Event::CouponTaken { coupon, .. } => format!("coupon {coupon}"),
-        Event::CouponReturned { number, .. } => format!("coupon {number} handed back"),
-        Event::DiscountGiven { discount, .. } => {
-            let off = match discount.off {
-                HandOff::Percent(rate) => rate.to_string(),
-                HandOff::Amount(amount) => amount.to_string(),
-            };
-            let place = discount
-                .line
-                .map_or("the sale".to_owned(), |l| format!("line {l}"));
-            format!("{off} off {place} by {}: {}", discount.by, discount.reason)
-        }
-        Event::DiscountVoided { number, .. } => format!("discount {number} taken back"),
-        Event::TenderQuoted {
-            tender,
-            before,
-            due,
-            ..
-        } => format!(
-            "{before} with {} is {due}",
-            tender.as_deref().unwrap_or("any")
+        Event::ReportedZ { number, report, .. } => format!(
+            "Z {number}: {} receipts, {}",
+            report.receipts.count, report.receipts.amount
         ),
-        Event::LimitsKnown { rights, given, .. } => {
-            let words = |counts: &BTreeMap<String, u32>| -> String {
-                let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
-                counts.collect()
-            };
-            format!("left{} given{}", words(rights), words(given))
-        }
-        Event::Requoted {
-            book,
-            prices,
-            before,
-            due,
-            ..
-        } => {
-            let prices = prices
-                .iter()
-                .map(|(line, price)| format!(" {line}:{price}"));
-            let prices: String = prices.collect();
-            format!("quoted anew by book {}{prices}: {before} is {due}", book.0)
-        }
-        Event::RefundOtherwise { reason, .. } => {
-            format!("money back otherwise by {}: {}", reason.by, reason.reason)
-        }
+        _ => show_payment(event),
+    }
+}
+
+fn show_payment(event: &Event) -> String {
+    match event {
+        Event::TenderVoided { number, .. } => format!("tender {number} given back"),
         Event::CardAsked { ask } => {
             let amount = ask.work.amount();
             match &ask.work {
@@ -646,6 +698,12 @@ pub fn show(event: &Event) -> String {
         Event::CardLeft {
             ask, reason, by, ..
         } => format!("card {} left by {by}: {reason}", ask.number),
+        _ => show_records(event),
+    }
+}
+
+fn show_records(event: &Event) -> String {
+    match event {
         Event::StockMoved {
             item,
             work,
@@ -695,6 +753,28 @@ pub fn show(event: &Event) -> String {
             by,
             ..
         } => format!("customer {customer} erased by {by}: {reason}"),
+        _ => show_staff(event),
+    }
+}
+
+fn show_staff(event: &Event) -> String {
+    match event {
+        Event::SignedIn { name, role, .. } => format!("{name} in as {role:?}"),
+        Event::SignInFailed { employee, .. } => format!("wrong PIN for {employee}"),
+        Event::SignedOut { .. } => "out".to_owned(),
+        Event::Approved {
+            by, command, lane, ..
+        } => {
+            let lane = lane.map_or(String::new(), |lane| format!(" at lane {lane}"));
+            format!("{by} approved {command}{lane}")
+        }
+        Event::Vouched {
+            by,
+            lane,
+            command,
+            reason,
+            ..
+        } => format!("{by} approved {command} for lane {lane}: {reason}"),
         Event::Signing { what, .. } => match what {
             Signing::Begun { signer, .. } => format!("{signer} signs from now on"),
             Signing::Ended => "nothing is signed from now on".to_owned(),
@@ -705,14 +785,7 @@ pub fn show(event: &Event) -> String {
         Event::TrainingBegun { by, .. } => format!("training begun by {by}"),
         Event::TrainingEnded { by, .. } => format!("training ended by {by}"),
         Event::Training { event } => format!("TRAINING {}", show(event)),
-        Event::ReportedZ { number, report, .. } => format!(
-            "Z {number}: {} receipts, {}",
-            report.receipts.count, report.receipts.amount
-        ),
-        Event::Completed { receipt, .. } => format!(
-            "receipt {}, total {}, change {}",
-            receipt.id, receipt.totals.total, receipt.change
-        ),
+        other => format!("{other:?}"),
     }
 }
 

@@ -15,12 +15,12 @@ pub type Heads = BTreeMap<LaneId, Head>;
 /// One frame of a stream: a question, or the answer to the question of the same number.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Frame {
-    Ask { id: u64, ask: Ask },
-    Answer { id: u64, answer: Answer },
+    Ask { id: u64, ask: LaneRequest },
+    Answer { id: u64, answer: LaneResponse },
 }
 
 /// The number of a question, also where this release does not know its kind: then it is answered
-/// with [`Answer::Refused`], so that the asker need not wait. `None` for everything else.
+/// with [`LaneResponse::Refused`], so that the asker need not wait. `None` for everything else.
 pub fn question_id(frame: &[u8]) -> Option<u64> {
     /// A frame of which only the kind and the number are looked at.
     #[derive(Deserialize)]
@@ -34,7 +34,7 @@ pub fn question_id(frame: &[u8]) -> Option<u64> {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Ask {
+pub enum LaneRequest {
     /// A Raft request, opaque here.
     Raft(ByteBuf),
     /// Which journals do you hold, and how far?
@@ -69,7 +69,7 @@ pub enum Ask {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Answer {
+pub enum LaneResponse {
     Raft(ByteBuf),
     Heads(Heads),
     /// Durable here: the next sequence number wanted of each lane that was sent.

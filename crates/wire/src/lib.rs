@@ -16,7 +16,7 @@ pub use hq::{
     HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, ReturnHeld,
 };
 pub use lanes::{
-    Answer, Ask, Frame, HandedPaper, Heads, Hello, JoinRefusal, JoinRequest, LaneContact, SeenRun,
-    Standing, Verdict, Welcome, question_id,
+    Frame, HandedPaper, Heads, Hello, JoinRefusal, JoinRequest, LaneContact, LaneRequest,
+    LaneResponse, SeenRun, Standing, Verdict, Welcome, question_id,
 };
 pub use sale::ReturnedGoods;

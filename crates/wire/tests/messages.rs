@@ -15,10 +15,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use testkit::golden::{assert_complete, line, variant};
 use wire::{
-    Answer, Ask, Frame, HQ_BATCH_ENTRIES_MAX, HandedPaper, Hello, HoldReturn, HqAck, HqBatch,
-    HqEntry, HqFound, HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, JoinRefusal,
-    JoinRequest, LaneContact, MESSAGE_BYTES_MAX, ReturnHeld, ReturnedGoods, SeenRun, Standing,
-    Verdict, WIRE_FORMAT, Welcome, WireError, decode, encode, question_id,
+    Frame, HQ_BATCH_ENTRIES_MAX, HandedPaper, Hello, HoldReturn, HqAck, HqBatch, HqEntry, HqFound,
+    HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, JoinRefusal, JoinRequest,
+    LaneContact, LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, ReturnHeld, ReturnedGoods, SeenRun,
+    Standing, Verdict, WIRE_FORMAT, Welcome, WireError, decode, encode, question_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
@@ -47,7 +47,7 @@ fn contact() -> LaneContact {
     }
 }
 
-fn asks() -> Vec<Ask> {
+fn asks() -> Vec<LaneRequest> {
     let join = JoinRequest {
         invitation: 4711,
         proof: [7; 32],
@@ -76,30 +76,30 @@ fn asks() -> Vec<Ask> {
         document: vec![1, 2].into(),
     };
     vec![
-        Ask::Raft(vec![1, 2, 3].into()),
-        Ask::Heads,
-        Ask::Copy {
+        LaneRequest::Raft(vec![1, 2, 3].into()),
+        LaneRequest::Heads,
+        LaneRequest::Copy {
             entries: vec![entry()],
         },
-        Ask::Propose(vec![4, 5].into()),
-        Ask::Contacts {
+        LaneRequest::Propose(vec![4, 5].into()),
+        LaneRequest::Contacts {
             known: vec![contact()],
         },
-        Ask::Join(join),
-        Ask::Standing(hello),
+        LaneRequest::Join(join),
+        LaneRequest::Standing(hello),
         // Of one that only looks around.
-        Ask::Standing(Hello {
+        LaneRequest::Standing(Hello {
             started: None,
             ..hello
         }),
-        Ask::WhichRun { lane: LANE },
-        Ask::AskApproval(Some(Box::new(approval()))),
-        Ask::AskApproval(None),
-        Ask::Approve {
+        LaneRequest::WhichRun { lane: LANE },
+        LaneRequest::AskApproval(Some(Box::new(approval()))),
+        LaneRequest::AskApproval(None),
+        LaneRequest::Approve {
             id: approval().id,
             by: approver,
         },
-        Ask::Print(paper),
+        LaneRequest::Print(paper),
     ]
 }
 
@@ -136,7 +136,7 @@ fn verdicts() -> Vec<Verdict> {
     ]
 }
 
-fn answers() -> Vec<Answer> {
+fn answers() -> Vec<LaneResponse> {
     let welcome = Welcome {
         store: STORE,
         store_name: "Corner shop".to_owned(),
@@ -148,7 +148,7 @@ fn answers() -> Vec<Answer> {
         proof: [8; 32],
     };
     let standing = |verdict| {
-        Answer::Standing(Standing {
+        LaneResponse::Standing(Standing {
             lane: LANE,
             epoch: EPOCH,
             verdict,
@@ -165,31 +165,31 @@ fn answers() -> Vec<Answer> {
         seated: true,
     };
     let mut answers = vec![
-        Answer::Raft(vec![1, 2, 3].into()),
-        Answer::Heads([(LANE, HEAD)].into()),
-        Answer::Copied {
+        LaneResponse::Raft(vec![1, 2, 3].into()),
+        LaneResponse::Heads([(LANE, HEAD)].into()),
+        LaneResponse::Copied {
             next: BTreeMap::from([(LANE, 301)]),
         },
-        Answer::Proposed(vec![6].into()),
-        Answer::NotLeader {
+        LaneResponse::Proposed(vec![6].into()),
+        LaneResponse::NotLeader {
             leader: Some("12D3KooW".to_owned()),
         },
-        Answer::Contacts {
+        LaneResponse::Contacts {
             known: vec![contact()],
         },
-        Answer::Welcome(welcome),
-        Answer::JoinRefused(JoinRefusal {
+        LaneResponse::Welcome(welcome),
+        LaneResponse::JoinRefused(JoinRefusal {
             reason: "This invitation was used.".to_owned(),
         }),
-        Answer::Refused {
+        LaneResponse::Refused {
             reason: "That is not understood.".to_owned(),
         },
-        Answer::Run(Some(seen)),
-        Answer::ApprovalShown,
-        Answer::Approved {
+        LaneResponse::Run(Some(seen)),
+        LaneResponse::ApprovalShown,
+        LaneResponse::Approved {
             refused: Some("That is not asked for any more.".to_owned()),
         },
-        Answer::PaperKept,
+        LaneResponse::PaperKept,
     ];
     answers.extend(verdicts().into_iter().map(standing));
     answers
@@ -339,7 +339,7 @@ fn endless_nesting_is_refused() {
 fn what_is_too_large_is_neither_sent_nor_read() {
     let message = |bytes: usize| Frame::Ask {
         id: 1,
-        ask: Ask::Raft(vec![0; bytes].into()),
+        ask: LaneRequest::Raft(vec![0; bytes].into()),
     };
     let around = encode(&message(100_000)).unwrap().len() - 100_000;
     let largest = encode(&message(MESSAGE_BYTES_MAX - around)).unwrap();
@@ -477,7 +477,7 @@ proptest! {
         seqs in prop::collection::vec((any::<u64>(), prop::collection::vec(any::<u8>(), 0..50)), 0..20),
     ) {
         let entries = seqs.into_iter().map(|(seq, bytes)| Entry { lane: LANE, seq, bytes });
-        let ask = Ask::Copy { entries: entries.collect() };
+        let ask = LaneRequest::Copy { entries: entries.collect() };
         let frame = Frame::Ask { id: 3, ask };
         prop_assert_eq!(decode::<Frame>(&encode(&frame).unwrap()).unwrap(), frame);
     }

@@ -12,7 +12,7 @@ use serde_json::json;
 use storage::FileDisk;
 use wire::LaneContact;
 
-use crate::production::{NetworkOptions, PLACE_FILE, Place, Site, keep_hq_token, parse_peer};
+use crate::production::{FolderCheck, NetworkOptions, PLACE_FILE, Site, keep_hq_token, parse_peer};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -70,7 +70,7 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
             })
         })
         .collect::<anyhow::Result<Vec<_>>>()?;
-    let site = Site::open(&args.dir, Place::AsMade, &args.network).await?;
+    let site = Site::open(&args.dir, FolderCheck::AsMade, &args.network).await?;
     let joined = join(JoinParts {
         providers: site.providers.clone(),
         discovery: site.discovery.clone() as Arc<dyn Discovery>,

@@ -31,14 +31,14 @@ use providers::{
     Clock, Discovery, DiskError, PeerId, Providers, Random, SharedDisk, SharedNetwork,
 };
 use storage::FileDisk;
-use sync::{HqError, HqLink};
+use sync::{HqLink, HqLinkError};
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 
 pub use discovery::Discoveries;
 pub use logs::to_files as log_to_files;
-pub use place::{MovedArg, PLACE_FILE, Place, PlaceError};
+pub use place::{FolderCheck, MovedArg, PLACE_FILE, PlaceError};
 pub use printer::EscposPrinter;
 pub use scale::ToledoScale;
 pub use signer::KeyInFolder;
@@ -122,7 +122,7 @@ pub enum StartError {
     #[error(transparent)]
     Lane(#[from] LaneError),
     #[error(transparent)]
-    Hq(#[from] HqError),
+    Hq(#[from] HqLinkError),
     #[error("'{0}' is not a lane's address: write it as `lanemesh invite` prints it")]
     NotAnAddress(String),
     #[error(
@@ -144,7 +144,7 @@ impl Site {
     /// lane's folder is refused before anything of it is used.
     pub async fn open(
         folder: &Path,
-        place: Place,
+        place: FolderCheck,
         options: &NetworkOptions,
     ) -> Result<Site, StartError> {
         let disk: SharedDisk = Arc::new(FileDisk::new(folder)?);

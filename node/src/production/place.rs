@@ -24,7 +24,7 @@ pub const PLACE_FILE: &str = "place.json";
 
 /// Whether a folder is taken to be where it was made.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Place {
+pub enum FolderCheck {
     #[default]
     AsMade,
     /// A person says that the folder was moved here, and that its old place is not used any more.
@@ -39,11 +39,11 @@ pub struct MovedArg {
     moved: bool,
 }
 
-impl From<MovedArg> for Place {
-    fn from(arg: MovedArg) -> Place {
+impl From<MovedArg> for FolderCheck {
+    fn from(arg: MovedArg) -> FolderCheck {
         match arg.moved {
-            true => Place::Moved,
-            false => Place::AsMade,
+            true => FolderCheck::Moved,
+            false => FolderCheck::AsMade,
         }
     }
 }
@@ -107,7 +107,7 @@ fn inode(_metadata: &Metadata) -> Option<u64> {
 
 /// Makes sure that `folder`, whose disk and key exist, is where it was made, and binds a folder that
 /// was not bound yet.
-pub fn check(folder: &Path, disk: &SharedDisk, place: Place) -> Result<(), PlaceError> {
+pub fn check(folder: &Path, disk: &SharedDisk, place: FolderCheck) -> Result<(), PlaceError> {
     let failed = |source| DiskError {
         action: "look at",
         file: KEY_FILE.to_owned(),
@@ -119,7 +119,7 @@ pub fn check(folder: &Path, disk: &SharedDisk, place: Place) -> Result<(), Place
     // A mark that cannot be read tells nothing; it is written anew.
     let bound = bound.and_then(|bytes| serde_json::from_slice::<FileMark>(&bytes).ok());
     match bound {
-        Some(bound) if place == Place::AsMade && bound.is_another(found) => {
+        Some(bound) if place == FolderCheck::AsMade && bound.is_another(found) => {
             return Err(PlaceError::Copied);
         }
         Some(bound) if bound == found => return Ok(()),
@@ -171,18 +171,18 @@ mod tests {
             check(&folder, &disk, place)
         };
         let path = |name: &str| root.path().join(name);
-        open("lane", Place::AsMade).unwrap();
-        open("lane", Place::AsMade).unwrap();
+        open("lane", FolderCheck::AsMade).unwrap();
+        open("lane", FolderCheck::AsMade).unwrap();
         std::fs::rename(path("lane"), path("renamed")).unwrap();
-        open("renamed", Place::AsMade).unwrap();
+        open("renamed", FolderCheck::AsMade).unwrap();
         std::fs::create_dir(path("copy")).unwrap();
         for file in [KEY_FILE, PLACE_FILE] {
             std::fs::copy(path("renamed").join(file), path("copy").join(file)).unwrap();
         }
-        let refused = open("copy", Place::AsMade).unwrap_err();
+        let refused = open("copy", FolderCheck::AsMade).unwrap_err();
         assert!(matches!(refused, PlaceError::Copied));
-        open("copy", Place::Moved).unwrap();
-        open("copy", Place::AsMade).unwrap();
-        open("renamed", Place::AsMade).unwrap();
+        open("copy", FolderCheck::Moved).unwrap();
+        open("copy", FolderCheck::AsMade).unwrap();
+        open("renamed", FolderCheck::AsMade).unwrap();
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use devices::nexo::{Terminal, TerminalSettings, TerminalStyle};
 use futures::future::BoxFuture;
-use lane::{CardTerminal, Heard, Identity};
+use lane::{CardTerminal, Identity, TerminalReach};
 use sale::{CardAnswer, CardAsk, CardStored, LocalTime};
 use tokio::sync::oneshot;
 
@@ -104,13 +104,13 @@ impl CardTerminal for NexoTerminal {
     fn ask(
         &self,
         ask: &CardAsk,
-        heard: Heard,
+        heard: TerminalReach,
         style: TerminalStyle,
     ) -> BoxFuture<'static, CardAnswer> {
         let (terminal, ask) = (self.terminal.in_style(style), ask.clone());
         on_a_thread(thread_ended(), move || match heard {
-            Heard::Never => terminal.carry_out(&ask, &iso_8601(ask.at), RELEASE),
-            Heard::Perhaps => terminal.what_became_of(&ask),
+            TerminalReach::Never => terminal.carry_out(&ask, &iso_8601(ask.at), RELEASE),
+            TerminalReach::Perhaps => terminal.what_became_of(&ask),
         })
     }
 

@@ -22,9 +22,9 @@ use sale::Receipt;
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::customers::Source;
+use crate::customers::ReturnSource;
 use crate::goods::{LIMITS, OWED_MAX_MINOR};
-use crate::scenario::{Amount, Scenario};
+use crate::scenario::{Cents, Scenario};
 use charges::Charges;
 use receipts::Kept;
 pub use receipts::things_given;
@@ -39,7 +39,7 @@ pub enum Thing {
     /// Holds points.
     Points(CustomerId),
     /// Holds thousandths of what was sold.
-    Line(Source),
+    Line(ReturnSource),
     /// A promotion that is given only so often, in the store or to a customer.
     Offer(&'static str, Option<CustomerId>),
     Voucher(String),
@@ -112,7 +112,7 @@ impl fmt::Display for Thing {
 
 /// An answer as a customer got it.
 #[derive(Clone, Debug)]
-pub struct Answer {
+pub struct CustomerAnswer {
     pub lane: String,
     pub asked: Instant,
     pub heard: Instant,
@@ -139,7 +139,7 @@ struct Entry {
     /// The receipt or the slip that says so.
     paper: String,
     /// `None` where no customer got an answer: the lane may have done it or not.
-    answer: Option<Answer>,
+    answer: Option<CustomerAnswer>,
 }
 
 /// Whom the time between a question and its answer excuses.
@@ -229,7 +229,7 @@ pub struct Giving {
 
 impl fmt::Display for Overpaid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} too much: {}, given", Amount(self.minor), self.thing)?;
+        write!(f, "{} too much: {}, given", Cents(self.minor), self.thing)?;
         for (number, given) in self.given.iter().enumerate() {
             let comma = if number == 0 { "" } else { "," };
             let at = given.at_ms as f64 / 1000.0;
@@ -237,7 +237,7 @@ impl fmt::Display for Overpaid {
             write!(
                 f,
                 "{comma} {} at {lane} at {at:.3} s ({paper})",
-                Amount(given.minor)
+                Cents(given.minor)
             )?;
         }
         Ok(())
@@ -285,7 +285,7 @@ impl Accounts {
     }
 
     /// A customer was given a finished receipt.
-    pub fn receipt(&self, receipt: &Receipt, answer: Answer) {
+    pub fn receipt(&self, receipt: &Receipt, answer: CustomerAnswer) {
         self.lock().receipt(receipt, Some(&answer));
     }
 
@@ -301,7 +301,7 @@ impl Accounts {
     }
 
     /// A customer was given a slip for a basket.
-    pub fn put_aside(&self, slip: &str, answer: Answer) {
+    pub fn put_aside(&self, slip: &str, answer: CustomerAnswer) {
         let basket = Thing::Basket(slip.to_owned());
         self.lock()
             .add(basket, Change::Added(1), slip, Some(&answer));
@@ -316,7 +316,7 @@ impl Accounts {
 
     /// A lane that was asked to take a basket up has answered: with it, and what had been paid on it in cash
     /// counts there, or with no.
-    pub fn taken_up(&self, slip: &str, paid: Option<(i64, Answer)>) {
+    pub fn taken_up(&self, slip: &str, paid: Option<(i64, CustomerAnswer)>) {
         let mut inner = self.lock();
         let basket = Thing::Basket(slip.to_owned());
         let account = inner.accounts.entry(basket.clone()).or_default();
@@ -371,7 +371,7 @@ impl Entry {
 }
 
 impl Inner {
-    fn add(&mut self, thing: Thing, change: Change, paper: &str, answer: Option<&Answer>) {
+    fn add(&mut self, thing: Thing, change: Change, paper: &str, answer: Option<&CustomerAnswer>) {
         if matches!(thing, Thing::OnAccount(_)) && !self.limits_debts {
             return;
         }
@@ -405,7 +405,7 @@ mod tests {
             let entries = happened.iter().map(|(change, at)| Entry {
                 change: *change,
                 paper: "R".to_owned(),
-                answer: at.map(|(asked, heard)| Answer {
+                answer: at.map(|(asked, heard)| CustomerAnswer {
                     lane: "lane-1".to_owned(),
                     asked: begun + Duration::from_secs(asked),
                     heard: begun + Duration::from_secs(heard),

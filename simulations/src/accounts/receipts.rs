@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::CustomerId;
 use sale::{Line, LineTotal, Receipt, ReturnOf, Tender};
 
-use super::{Answer, Change, Inner, Thing};
+use super::{Change, CustomerAnswer, Inner, Thing};
 use crate::checks::Earned;
 use crate::goods::{COUPON, LIMITS, tax_millionths};
 
@@ -88,7 +88,7 @@ fn given_by(promotion: &str, receipt: &Receipt) -> (i64, i64) {
 }
 
 impl Inner {
-    pub fn receipt(&mut self, receipt: &Receipt, answer: Option<&Answer>) {
+    pub fn receipt(&mut self, receipt: &Receipt, answer: Option<&CustomerAnswer>) {
         self.kept.receipts.insert(receipt.id.clone());
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             match &line.detail.returned {
@@ -123,7 +123,7 @@ impl Inner {
         self.offers(receipt, answer);
     }
 
-    fn sold(&mut self, line: &Line, receipt: &Receipt, answer: Option<&Answer>) {
+    fn sold(&mut self, line: &Line, receipt: &Receipt, answer: Option<&CustomerAnswer>) {
         let price = line.unit_price.minor();
         let (thing, units) = match (&line.detail.gift_card, &line.detail.account) {
             (Some(number), _) => (Thing::GiftCard(number.clone()), price),
@@ -143,7 +143,7 @@ impl Inner {
         line: &Line,
         total: &LineTotal,
         receipt: &Receipt,
-        answer: Option<&Answer>,
+        answer: Option<&CustomerAnswer>,
     ) {
         let (units, minor) = (line.quantity.milli(), refund_minor(line, total));
         let sold = Thing::Line((of.receipt.clone(), of.line));
@@ -172,7 +172,7 @@ impl Inner {
     }
 
     /// Offers that there are only so many of.
-    fn offers(&mut self, receipt: &Receipt, answer: Option<&Answer>) {
+    fn offers(&mut self, receipt: &Receipt, answer: Option<&CustomerAnswer>) {
         for limit in &LIMITS {
             let (minor, units) = given_by(limit.promotion, receipt);
             let customer = receipt.customer.clone();

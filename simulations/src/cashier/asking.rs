@@ -10,16 +10,16 @@ use ledger::{Head, LaneId};
 use sale::{Command, Pin, Refusal};
 use tokio::time::{Instant, sleep};
 
-use super::{Cashier, LOOK_EVERY};
-use crate::accounts::Answer;
+use super::{LOOK_EVERY, SimCashier};
+use crate::accounts::CustomerAnswer;
 use crate::checks::Check;
 use crate::goods;
-use crate::store::Process;
+use crate::store::SimProcess;
 
 /// Before a command that found the lane closing is tried again.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
 
-impl Cashier {
+impl SimCashier {
     /// Carries out what cannot be refused.
     pub(super) async fn must(&mut self, command: Command) -> Option<Done> {
         match self.ask(command.clone()).await {
@@ -47,8 +47,8 @@ impl Cashier {
     }
 
     /// What the lane was asked last, as its customer was answered just now.
-    pub(super) fn answer(&self) -> Answer {
-        Answer {
+    pub(super) fn answer(&self) -> CustomerAnswer {
+        CustomerAnswer {
             lane: self.slot.name.clone(),
             asked: self.asked_at,
             heard: Instant::now(),
@@ -114,7 +114,7 @@ impl Cashier {
     /// One attempt; `None` if the process ended before anybody heard its answer.
     async fn attempt(&mut self, request: &CommandRequest) -> Option<api::Answer> {
         let running = self.process.wait_for(Option::is_some).await.ok()?.clone();
-        let Process { lane, run, .. } = running?;
+        let SimProcess { lane, run, .. } = running?;
         let asked_at = Instant::now();
         let answer = tokio::select! {
             biased;

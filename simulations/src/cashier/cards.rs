@@ -10,9 +10,9 @@ use ledger::Fact;
 use sale::{Command, Event, PayWith, Refusal};
 use tokio::time::sleep;
 
-use super::Cashier;
+use super::SimCashier;
 use crate::goods;
-use crate::store::Process;
+use crate::store::SimProcess;
 
 /// Between two looks at whether the terminal has answered.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -30,7 +30,7 @@ pub(super) fn question(done: &Done) -> Option<u64> {
 }
 
 /// What a lane has written down behind an entry of its journal; `None` where that cannot be read now.
-fn since(process: &Process, seq: u64) -> Option<Done> {
+fn since(process: &SimProcess, seq: u64) -> Option<Done> {
     let lane = process.lane.identity().lane;
     let journal = process.lane.journal();
     let entries = journal.read(lane, seq + 1, ENTRIES_MAX, BYTES_MAX).ok()?;
@@ -51,7 +51,7 @@ fn since(process: &Process, seq: u64) -> Option<Done> {
     Some(said)
 }
 
-impl Cashier {
+impl SimCashier {
     /// What came of a question to the card terminal that the lane wrote down with entry `asked`.
     pub(super) async fn terminal_says(&self, number: u64, asked: u64) -> Done {
         loop {

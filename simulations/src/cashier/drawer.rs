@@ -5,7 +5,7 @@
 
 use sale::{BusinessDay, Command, CountedCash, Event, Tender};
 
-use super::Cashier;
+use super::SimCashier;
 use crate::checks::Check;
 use crate::goods;
 
@@ -97,7 +97,7 @@ fn pieces(mut minor: i64) -> Vec<CountedCash> {
     counted
 }
 
-impl Cashier {
+impl SimCashier {
     /// Begins a shift with a drawer.
     pub(super) async fn open_drawer(&mut self) {
         let float = typed(FLOAT_MINOR);

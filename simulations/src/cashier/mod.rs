@@ -27,11 +27,11 @@ use tokio::time::{Instant, sleep};
 
 use crate::baskets;
 use crate::checks::Check;
-use crate::customers::{Held, Place, Source, Visit};
+use crate::customers::{JournalEnds, JournalPosition, ReturnSource, Visit};
 use crate::goods::{self, is_goods};
 use crate::random::Dice;
 use crate::scenario::{Range, WorkPart};
-use crate::store::{Acknowledged, Process, Slot, Store};
+use crate::store::{Acknowledged, SimProcess, Slot, Store};
 use asking::approved;
 use drawer::Cash;
 
@@ -44,24 +44,24 @@ const NEXT_CUSTOMER_MS: (u64, u64) = (6_000, 48_000);
 /// Between two scans, where the next item is not in the hand already.
 const NEXT_ITEM_MS: (u64, u64) = (1_200, 10_800);
 
-pub struct Cashier {
+pub struct SimCashier {
     store: Arc<Store>,
     slot: Arc<Slot>,
     dice: Dice,
-    process: watch::Receiver<Option<Process>>,
+    process: watch::Receiver<Option<SimProcess>>,
     closing: watch::Receiver<bool>,
     commands: u64,
     /// Lines of the open cart as they were acknowledged.
     lines: BTreeMap<u32, (ItemId, Quantity)>,
     /// Those of them that take goods back: of what, and how much in thousandths.
-    returns: BTreeMap<u32, (Source, i64)>,
+    returns: BTreeMap<u32, (ReturnSource, i64)>,
     has_cart: bool,
     /// Whose number is on the open cart.
     customer: Option<CustomerId>,
     /// Whether some of the open cart was paid.
     is_paying: bool,
     /// What the lane held as that began.
-    held_at_paying: Held,
+    held_at_paying: JournalEnds,
     /// How often limited promotions could still be given, as the open cart was told.
     rights: BTreeMap<String, u32>,
     /// When the lane was last asked for something new.
@@ -71,15 +71,15 @@ pub struct Cashier {
     counter: Option<mpsc::Receiver<Visit>>,
 }
 
-impl Cashier {
+impl SimCashier {
     pub fn new(
         store: Arc<Store>,
         slot: Arc<Slot>,
         dice: Dice,
         closing: watch::Receiver<bool>,
-    ) -> Cashier {
+    ) -> SimCashier {
         let counter = (!slot.is_copy()).then(|| store.customers.open(&slot.name));
-        Cashier {
+        SimCashier {
             process: slot.watch(),
             store,
             slot,
@@ -91,7 +91,7 @@ impl Cashier {
             has_cart: false,
             customer: None,
             is_paying: false,
-            held_at_paying: Held::new(),
+            held_at_paying: JournalEnds::new(),
             rights: BTreeMap::new(),
             asked_at: Instant::now(),
             cash: Cash::default(),
@@ -343,7 +343,7 @@ impl Cashier {
         }
     }
 
-    fn received(&mut self, receipt: Receipt, seq: Seq, held: &Held) {
+    fn received(&mut self, receipt: Receipt, seq: Seq, held: &JournalEnds) {
         let printed: BTreeMap<u32, (ItemId, Quantity)> = receipt
             .lines
             .iter()
@@ -360,7 +360,7 @@ impl Cashier {
             let what = "a receipt came from a lane that does not run".to_owned();
             return self.wrong(Check::NothingInvented, what);
         };
-        let place = Place { lane, seq };
+        let place = JournalPosition { lane, seq };
         self.store.accounts.receipt(&receipt, self.answer());
         self.took_back(&receipt, place, held);
         self.was_given(&receipt, place);

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use catalog::{CustomerField, CustomerId};
 use sale::{Command, Event, PayWith, Receipt, Refusal, Tender};
 
-use super::Cashier;
+use super::SimCashier;
 use super::cards::question;
 use crate::checks::Check;
-use crate::customers::{Held, Place};
+use crate::customers::{JournalEnds, JournalPosition};
 use crate::goods;
 
 /// Between two tenders of a customer who pays in parts.
@@ -47,7 +47,7 @@ fn new_note() -> PayWith {
     }
 }
 
-impl Cashier {
+impl SimCashier {
     /// Whether customers have more than cash here: a copy of a lane is soon to stop.
     fn knows_credit(&self) -> bool {
         !self.slot.is_copy()
@@ -179,7 +179,7 @@ impl Cashier {
     }
 
     /// Hands one tender over, at a lane that holds so much.
-    async fn tender(&mut self, command: &Command, held: &Held) -> Tendered {
+    async fn tender(&mut self, command: &Command, held: &JournalEnds) -> Tendered {
         self.begins_to_return();
         let done = match self.ask(command.clone()).await {
             Ok(done) => done,
@@ -240,7 +240,7 @@ impl Cashier {
     }
 
     /// Whether that may be refused: the customer then pays in another way.
-    fn is_usual(&self, refused: &Command, refusal: &Refusal, held: &Held) -> bool {
+    fn is_usual(&self, refused: &Command, refusal: &Refusal, held: &JournalEnds) -> bool {
         let Command::Tender { with, .. } = refused else {
             return false;
         };
@@ -273,7 +273,7 @@ impl Cashier {
     }
 
     /// The customer leaves with gift cards and credit notes.
-    pub(super) fn carries_away(&self, receipt: &Receipt, place: Place) {
+    pub(super) fn carries_away(&self, receipt: &Receipt, place: JournalPosition) {
         // What the store has no place for nobody else will know.
         if self.slot.is_apart() {
             return;

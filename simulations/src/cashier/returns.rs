@@ -2,10 +2,10 @@
 
 use sale::{Command, Event, Line, Receipt, Refusal};
 
-use super::Cashier;
+use super::SimCashier;
 use super::asking::approved;
 use crate::checks::Check;
-use crate::customers::{Goods, Held, Place, Source, Visit};
+use crate::customers::{Goods, JournalEnds, JournalPosition, ReturnSource, Visit};
 use crate::goods;
 
 /// What of a receipt comes back with a receipt: which line of which receipt, and how much of it in
@@ -19,7 +19,7 @@ fn returned(receipt: &Receipt) -> Vec<(String, u32, i64)> {
     returned.collect()
 }
 
-impl Cashier {
+impl SimCashier {
     /// A customer brings some of an earlier purchase back, and perhaps buys something else.
     pub(super) async fn customer_brings_back(&mut self) {
         let Some(sale) = self.store.any_sale(&mut self.dice) else {
@@ -36,7 +36,7 @@ impl Cashier {
         let some = self.dice.between(1, pieces.max(1).unsigned_abs());
         let goods = Goods {
             receipt: sale.receipt.id.clone(),
-            at: Place {
+            at: JournalPosition {
                 lane: sale.lane,
                 seq: sale.seq,
             },
@@ -113,7 +113,7 @@ impl Cashier {
     /// The lane says that another one has taken back what is in the open basket.
     pub(super) fn refused_to_pay_back(&self) {
         let customers = &self.store.customers;
-        let own = |of: &Source| -> i64 {
+        let own = |of: &ReturnSource| -> i64 {
             let lines = self.returns.values().filter(|(source, _)| source == of);
             lines.map(|(_, milli)| milli).sum()
         };
@@ -127,7 +127,7 @@ impl Cashier {
     }
 
     /// The lane took goods back with this receipt; it held so much when it was asked to.
-    pub(super) fn took_back(&self, receipt: &Receipt, place: Place, held: &Held) {
+    pub(super) fn took_back(&self, receipt: &Receipt, place: JournalPosition, held: &JournalEnds) {
         let customers = &self.store.customers;
         for (of, line, milli) in returned(receipt) {
             let sold = self.store.sold_milli(&of, line);

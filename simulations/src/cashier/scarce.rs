@@ -7,9 +7,9 @@ use std::time::Duration;
 use sale::{Event, Receipt, Tender};
 use tokio::time::Instant;
 
-use super::Cashier;
+use super::SimCashier;
 use crate::checks::Check;
-use crate::customers::Place;
+use crate::customers::JournalPosition;
 
 /// Longer than a lane that hears nobody counts on the quorum that it heard from.
 const NOTICED_AFTER: Duration = Duration::from_secs(3);
@@ -20,7 +20,7 @@ fn is_shared(tender: &Tender) -> bool {
     tender.amount().minor() > 0 && kinds.contains(&tender.kind())
 }
 
-impl Cashier {
+impl SimCashier {
     /// Remembers what the open cart was told of promotions, and sees that a lane which is cut off tells it
     /// of no more.
     pub(super) fn note_scarce(&mut self, event: &Event) {
@@ -75,7 +75,7 @@ impl Cashier {
     }
 
     /// The lane has given what this receipt says.
-    pub(super) fn was_given(&self, receipt: &Receipt, place: Place) {
+    pub(super) fn was_given(&self, receipt: &Receipt, place: JournalPosition) {
         let store = &self.store;
         if store.scenario.limited_promotions && !self.slot.is_apart() {
             let held = &self.held_at_paying;

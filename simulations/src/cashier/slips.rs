@@ -3,9 +3,9 @@
 use api::Done;
 use sale::{Cart, CartPhase, Command, Event, Refusal, Tender};
 
-use super::Cashier;
+use super::SimCashier;
 use crate::checks::Check;
-use crate::customers::{Place, Slip, Visit};
+use crate::customers::{JournalPosition, Slip, Visit};
 
 /// Items that a customer who comes back adds at most.
 const MORE_MAX: u64 = 3;
@@ -17,7 +17,7 @@ fn cash(open: &Cart) -> i64 {
     cash.map(|tender| tender.amount().minor()).sum()
 }
 
-impl Cashier {
+impl SimCashier {
     /// Puts the open basket aside, where that is known; its customer comes back, to some lane.
     pub(super) async fn suspend(&mut self) -> bool {
         let Some(done) = self.must(Command::Suspend).await else {
@@ -38,7 +38,7 @@ impl Cashier {
         let slip = Slip {
             number,
             open: *open,
-            at: Place { lane, seq },
+            at: JournalPosition { lane, seq },
             held_at_paying: self.held_at_paying.clone(),
             tries: 0,
         };
@@ -88,7 +88,7 @@ impl Cashier {
             Ok(done) => {
                 self.note(&done);
                 if let Some(lane) = self.lane_id() {
-                    let place = Place {
+                    let place = JournalPosition {
                         lane,
                         seq: done.seq,
                     };

@@ -25,7 +25,7 @@ use super::copied;
 use super::credit::Credits;
 use super::gone::account_for;
 use super::logs;
-use super::money::{Ledger, Totals};
+use super::money::{DailySums, Ledger};
 use super::published;
 use super::receipts::{self, Sold};
 use crate::store::{Acknowledged, Store};
@@ -42,7 +42,7 @@ const CREDITS_MAX: usize = 100_000;
 /// Sales that were lost, and that count more than once, anywhere; and exceptions that say what did not
 /// happen.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Tally {
+pub struct Discrepancies {
     pub lost: u64,
     pub double: u64,
     pub false_exceptions: u64,
@@ -80,7 +80,7 @@ struct Books {
     journals: Journals,
     heads: BTreeMap<LaneId, Head>,
     applied: Arc<Applied>,
-    totals: Totals,
+    totals: DailySums,
     /// The sums of reports, of each lane's business days.
     reports: Vec<(LaneId, Report)>,
     /// The sums of this lane's register since the last report that ended a period.
@@ -120,7 +120,7 @@ fn check_history(store: &Store, acknowledged: &[Acknowledged]) {
 }
 
 /// Checks everything, once the store has come to rest.
-pub fn check(store: &Store, acknowledged: &[Acknowledged]) -> anyhow::Result<Tally> {
+pub fn check(store: &Store, acknowledged: &[Acknowledged]) -> anyhow::Result<Discrepancies> {
     let given = to_be_counted(store, acknowledged)?;
     let given = given.as_slice();
     let (acknowledged, of_gone_lanes) = account_for(store, given)?;
@@ -139,7 +139,7 @@ pub fn check(store: &Store, acknowledged: &[Acknowledged]) -> anyhow::Result<Tal
         acknowledged,
         gone: store.gone().iter().map(|gone| gone.lane).collect(),
         sold,
-        tally: Tally::default(),
+        tally: Discrepancies::default(),
     };
     let mut own: Journals = all
         .iter()
@@ -341,7 +341,7 @@ struct Check<'a> {
     /// Lanes whose disks are no more.
     gone: BTreeSet<LaneId>,
     sold: Sold<'a>,
-    tally: Tally,
+    tally: Discrepancies,
 }
 
 impl Check<'_> {

@@ -14,7 +14,7 @@ use sale::Receipt;
 
 use super::Check;
 use super::books::{applied_entries, journal, receipt_of};
-use crate::store::{Acknowledged, Process, Slot, Store};
+use crate::store::{Acknowledged, SimProcess, Slot, Store};
 
 /// A lane whose disk is no more.
 #[derive(Clone, Debug)]
@@ -130,7 +130,7 @@ impl Gone {
         machine: &Slot,
         lane: LaneId,
         successor: &Slot,
-        process: &Process,
+        process: &SimProcess,
     ) -> Option<Gone> {
         let entries = journal(&process.lane, lane).ok()?;
         let held = BTreeMap::from([(successor.name.clone(), entries.len() as Seq)]);

@@ -21,18 +21,18 @@ const FIRST_VERSION: u64 = 1;
 
 /// What the store answered to a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct ChangeAnswer {
     pub at_us: u64,
     pub version: u64,
 }
 
 /// New prices, proposed at one moment.
 #[derive(Clone, Debug)]
-pub struct Change {
+pub struct PriceProposal {
     /// Virtual microseconds.
     pub asked_us: u64,
     /// `None`: it may have been committed or not.
-    pub answer: Option<Answer>,
+    pub answer: Option<ChangeAnswer>,
     /// In minor units, by item.
     pub prices: BTreeMap<ItemId, i64>,
 }
@@ -75,11 +75,11 @@ pub struct Admission {
 pub struct History {
     begun: usize,
     admissions: Vec<Admission>,
-    changes: Vec<Change>,
+    changes: Vec<PriceProposal>,
     reads: Vec<Read>,
     publishing: Vec<Publishing>,
     /// What of it the store has taken, since which version; known once the store is at rest.
-    taken: Vec<Change>,
+    taken: Vec<PriceProposal>,
 }
 
 impl History {
@@ -94,7 +94,7 @@ impl History {
         self.admissions.push(admission);
     }
 
-    pub fn changed(&mut self, change: Change) {
+    pub fn changed(&mut self, change: PriceProposal) {
         self.changes.push(change);
     }
 
@@ -108,9 +108,9 @@ impl History {
 
     /// The store has taken what was to be published, once, since `version`. Nobody was told when.
     pub fn taken(&mut self, publishing: &Publishing, version: u64) {
-        self.taken.push(Change {
+        self.taken.push(PriceProposal {
             asked_us: publishing.asked_us,
-            answer: Some(Answer {
+            answer: Some(ChangeAnswer {
                 at_us: u64::MAX,
                 version,
             }),
@@ -131,7 +131,7 @@ impl History {
     /// What contradicts one order of all changes that fits the time.
     pub fn check_order(&self) -> Vec<String> {
         let mut wrong = Vec::new();
-        let mut answered: Vec<(&Change, Answer)> = Vec::new();
+        let mut answered: Vec<(&PriceProposal, ChangeAnswer)> = Vec::new();
         for change in self.changes.iter().chain(&self.taken) {
             answered.extend(change.answer.map(|answer| (change, answer)));
         }
@@ -233,7 +233,7 @@ impl History {
     /// asks the newest that it has, rather than to send the customer back.
     pub fn check_prices(&self, lane: LaneId, receipt: &Receipt) -> Vec<String> {
         let pinned = receipt.book.0;
-        let mut by_version: BTreeMap<u64, &Change> = BTreeMap::new();
+        let mut by_version: BTreeMap<u64, &PriceProposal> = BTreeMap::new();
         for change in self.changes.iter().chain(&self.taken) {
             by_version.extend(change.answer.map(|answer| (answer.version, change)));
         }
@@ -273,10 +273,10 @@ impl History {
 mod tests {
     use super::*;
 
-    fn change(price: i64, asked_us: u64, answer: Option<(u64, u64)>) -> Change {
-        Change {
+    fn change(price: i64, asked_us: u64, answer: Option<(u64, u64)>) -> PriceProposal {
+        PriceProposal {
             asked_us,
-            answer: answer.map(|(at_us, version)| Answer { at_us, version }),
+            answer: answer.map(|(at_us, version)| ChangeAnswer { at_us, version }),
             prices: BTreeMap::from([(ItemId::from("MILK"), price)]),
         }
     }
@@ -309,7 +309,7 @@ mod tests {
 
     #[test]
     fn an_order_that_time_forbids_is_found() {
-        let check = |changes: &[Change], reads: &[(u64, u64, i64)], expected: usize| {
+        let check = |changes: &[PriceProposal], reads: &[(u64, u64, i64)], expected: usize| {
             let mut history = History::default();
             changes.iter().cloned().for_each(|c| history.changed(c));
             for (asked, answered, price) in reads {

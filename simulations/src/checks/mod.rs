@@ -19,11 +19,11 @@ mod receipts;
 mod stamps;
 mod voters;
 
-pub use books::{Tally, check};
+pub use books::{Discrepancies, check};
 pub use copied::Copied;
 pub use credit::Earned;
 pub use gone::Gone;
-pub use history::{Admission, Answer, Change, History, Publishing};
+pub use history::{Admission, ChangeAnswer, History, PriceProposal, Publishing};
 pub use monitor::{Monitor, unsettled};
 pub use names::Check;
 pub use voters::off_plan;

@@ -160,7 +160,7 @@ impl Ledger {
     }
 
     /// What somebody's totals of this lane's days say that the journal does not.
-    pub fn against_totals(&self, lane: LaneId, totals: &Totals) -> Option<String> {
+    pub fn against_totals(&self, lane: LaneId, totals: &DailySums) -> Option<String> {
         let found: BTreeMap<BusinessDay, (Tenders, i128)> = totals
             .iter()
             .filter(|((_, of), _)| *of == lane)
@@ -223,4 +223,4 @@ impl Ledger {
 }
 
 /// Totals by business day and lane.
-pub type Totals = BTreeMap<(BusinessDay, LaneId), DayTotal>;
+pub type DailySums = BTreeMap<(BusinessDay, LaneId), DayTotal>;

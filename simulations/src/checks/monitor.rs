@@ -13,7 +13,7 @@ use super::gone::applied as applied_of;
 use super::published::waits;
 use super::stamps::Stamps;
 use super::voters::Voters;
-use crate::store::{Process, Slot, Store};
+use crate::store::{SimProcess, Slot, Store};
 use crate::timeline::Sample;
 
 /// How long a lane may show itself together with the store, apply nothing, and hold less than the
@@ -93,7 +93,7 @@ impl Monitor {
         for copy in store.copies() {
             running.extend(copy.process().map(|process| (copy, process)));
         }
-        let applied = |process: &Process| process.lane.view().borrow().status.applied_index;
+        let applied = |process: &SimProcess| process.lane.view().borrow().status.applied_index;
         let most = running.iter().map(|(_, process)| applied(process)).max();
         self.applied.push_back((Instant::now(), most.unwrap_or(0)));
         while (self.applied.front()).is_some_and(|(at, _)| at.elapsed() > BEHIND_MAX) {
@@ -119,12 +119,51 @@ impl Monitor {
         }
     }
 
-    fn look_at(&mut self, store: &Store, slot: &Slot, process: &Process) {
+    fn look_at(&mut self, store: &Store, slot: &Slot, process: &SimProcess) {
         let wrong = |check, what: String| store.timeline.violation(check, &slot.name, what);
-        let (lane, epoch) = (process.lane.identity().lane, process.lane.identity().epoch);
+        let epoch = process.lane.identity().epoch;
         let view = process.lane.view().borrow().clone();
         let status = &view.status;
         store.timeline.sample(&slot.name, sample(status));
+        self.look_at_status(store, slot, process, status);
+        if status.is_leader {
+            let node = process.lane.identity().node;
+            let reigns = self.leaders.entry((epoch, status.term)).or_default();
+            if let Some(other) = reigns.show(node, &slot.name) {
+                let what = format!("leads term {} as node {node}, after {other}", status.term);
+                wrong(Check::OneLeaderATerm, what);
+            }
+        }
+        let look = self.looks.entry((slot.name.clone(), process.run));
+        let shown = look.or_default().view.replace(view.clone());
+        if shown.is_none_or(|shown| !Arc::ptr_eq(&shown, &view)) {
+            self.state(store, slot, process);
+        }
+        // What a copy writes under its original's id is stamped by a clock of its own.
+        let looked = match slot.is_copy() {
+            true => Ok(None),
+            false => self.stamps.look(&process.lane, process.run, &slot.clock),
+        };
+        match looked {
+            Ok(None) => {}
+            Ok(Some(what)) => wrong(Check::StampsFollow, what),
+            Err(_) if slot.may_be_stopped() => {}
+            Err(error) => wrong(
+                Check::StampsFollow,
+                format!("its journal cannot be read: {error}"),
+            ),
+        }
+    }
+
+    fn look_at_status(
+        &mut self,
+        store: &Store,
+        slot: &Slot,
+        process: &SimProcess,
+        status: &api::LaneStatus,
+    ) {
+        let wrong = |check, what: String| store.timeline.violation(check, &slot.name, what);
+        let lane = process.lane.identity().lane;
         let seen = self.lanes.entry((slot.name.clone(), lane)).or_insert(Seen {
             follows_since: None,
             term: 0,
@@ -182,37 +221,10 @@ impl Monitor {
             let what = format!("it shows itself together and holds {held} of {store_had} entries");
             wrong(Check::TogetherIsCurrent, what);
         }
-        if status.is_leader {
-            let node = process.lane.identity().node;
-            let reigns = self.leaders.entry((epoch, status.term)).or_default();
-            if let Some(other) = reigns.show(node, &slot.name) {
-                let what = format!("leads term {} as node {node}, after {other}", status.term);
-                wrong(Check::OneLeaderATerm, what);
-            }
-        }
-        let look = self.looks.entry((slot.name.clone(), process.run));
-        let shown = look.or_default().view.replace(view.clone());
-        if shown.is_none_or(|shown| !Arc::ptr_eq(&shown, &view)) {
-            self.state(store, slot, process);
-        }
-        // What a copy writes under its original's id is stamped by a clock of its own.
-        let looked = match slot.is_copy() {
-            true => Ok(None),
-            false => self.stamps.look(&process.lane, process.run, &slot.clock),
-        };
-        match looked {
-            Ok(None) => {}
-            Ok(Some(what)) => wrong(Check::StampsFollow, what),
-            Err(_) if slot.may_be_stopped() => {}
-            Err(error) => wrong(
-                Check::StampsFollow,
-                format!("its journal cannot be read: {error}"),
-            ),
-        }
     }
 
     /// Looks at what a lane has applied.
-    fn state(&mut self, store: &Store, slot: &Slot, process: &Process) {
+    fn state(&mut self, store: &Store, slot: &Slot, process: &SimProcess) {
         let wrong = |check, what: String| store.timeline.violation(check, &slot.name, what);
         let promised = process
             .lane
@@ -235,7 +247,7 @@ impl Monitor {
     }
 
     /// The state at an index is the same on every lane and for good.
-    fn hashes(&mut self, store: &Store, slot: &Slot, process: &Process) {
+    fn hashes(&mut self, store: &Store, slot: &Slot, process: &SimProcess) {
         let wrong = |what: String| store.timeline.violation(Check::StateHash, &slot.name, what);
         let look = self.looks.entry((slot.name.clone(), process.run));
         let seen = &mut look.or_default().index;
@@ -370,7 +382,7 @@ pub fn unsettled(store: &Store) -> Option<String> {
 
 /// A copy of a lane's disk with which somebody sells yet.
 fn copy_that_sells(store: &Store) -> Option<String> {
-    let is_stopped = |process: Process| {
+    let is_stopped = |process: SimProcess| {
         let view = process.lane.view().borrow().clone();
         matches!(view.status.mode, api::Mode::Stop { .. })
     };
@@ -383,7 +395,7 @@ fn copy_that_sells(store: &Store) -> Option<String> {
 fn missing_at(
     store: &Store,
     slot: &Slot,
-    process: &Process,
+    process: &SimProcess,
     status: &api::LaneStatus,
 ) -> Option<String> {
     let name = &slot.name;

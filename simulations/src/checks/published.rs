@@ -4,10 +4,10 @@ use hq::{HqStore, PublicationSummary};
 use ledger::{ExceptionKind, StoreView, TakenPublication};
 
 use super::{Check, History, Publishing};
-use crate::store::{Process, Slot, Store};
+use crate::store::{SimProcess, Slot, Store};
 
 /// Whether a lane does not have head office's last publication yet.
-pub fn waits(store: &Store, process: &Process) -> bool {
+pub fn waits(store: &Store, process: &SimProcess) -> bool {
     let last = store.office.last_published();
     let taken = process.lane.view().borrow().status.hq.published;
     taken < last
@@ -55,7 +55,7 @@ fn of<'a>(history: &'a History, listed: &PublicationSummary) -> Option<&'a Publi
 fn check_lane(
     store: &Store,
     slot: &Slot,
-    process: &Process,
+    process: &SimProcess,
     published: &[(u64, &Publishing)],
 ) -> anyhow::Result<Option<Vec<TakenPublication>>> {
     let (taken, before_a_person) = process.lane.read(|tables| {

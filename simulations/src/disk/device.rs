@@ -151,7 +151,7 @@ pub enum Failure {
 
 /// What was done to a device, in numbers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Work {
+pub struct DeviceCounters {
     pub reads: u64,
     pub writes: u64,
     pub syncs: u64,
@@ -174,7 +174,7 @@ pub struct Device {
     pub has_rot: bool,
     /// When it last began or ceased to fail, to be full or to hold what has rotted.
     bad_at: Option<Instant>,
-    pub work: Work,
+    pub work: DeviceCounters,
 }
 
 impl Device {
@@ -190,7 +190,7 @@ impl Device {
             sync_takes: None,
             has_rot: false,
             bad_at: None,
-            work: Work::default(),
+            work: DeviceCounters::default(),
         }
     }
 

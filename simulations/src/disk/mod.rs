@@ -24,7 +24,7 @@ use futures::future::BoxFuture;
 use providers::{Disk, DiskError, SqliteLocation, WorkerEnd};
 use tokio::time::Instant;
 
-pub use device::{Errors, Work};
+pub use device::{DeviceCounters, Errors};
 
 use crate::executor::{Executor, ProcessId};
 use crate::random::Dice;
@@ -129,7 +129,7 @@ impl SimDevice {
     }
 
     /// What was done to the device so far.
-    pub fn work(&self) -> Work {
+    pub fn work(&self) -> DeviceCounters {
         self.lock().work
     }
 }

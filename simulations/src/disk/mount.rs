@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rusqlite::ffi;
 
 use super::device::{Device, Failure};
-use crate::trace::{self, Kind};
+use crate::trace::{self, TraceKind};
 
 /// A region of the memory that the connections to one database share (SQLite's WAL index).
 pub const REGION_BYTES: usize = 32 * 1024;
@@ -148,7 +148,7 @@ impl Mount {
         let done = work(&mut lock(&self.device));
         let outcome = u64::from(done.is_err());
         let [one, other] = fields;
-        trace::record(Kind::Disk, &[self.tag, one, other, outcome], || {
+        trace::record(TraceKind::Disk, &[self.tag, one, other, outcome], || {
             let failed = if done.is_err() { " failed" } else { "" };
             format!("{}/{file} {what} {one} {other}{failed}", self.path)
         });

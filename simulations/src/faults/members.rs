@@ -11,7 +11,7 @@ use super::Driver;
 use super::recovery::wait_until;
 use crate::checks::{Check, off_plan};
 use crate::scenario::{Range, Who};
-use crate::store::{Death, Process, Slot};
+use crate::store::{Death, SimProcess, Slot};
 
 /// How long a store that has just opened may take until as many lanes vote as should.
 const PLANNED_WITHIN: Duration = Duration::from_secs(20);
@@ -106,10 +106,10 @@ impl Driver {
     }
 
     /// A lane that runs and votes: the one that the scenario names, or one that the seed draws.
-    fn voter(&mut self) -> Option<(Arc<Slot>, Process)> {
+    fn voter(&mut self) -> Option<(Arc<Slot>, SimProcess)> {
         let (_, leader) = self.store.leader()?;
         let voters = leader.lane.raft().voters;
-        let votes = |process: &Process| voters.contains(&process.lane.identity().node);
+        let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
         if self.part.lane != Who::Any {
             return self.victim().filter(|(_, process)| votes(process));
         }
@@ -148,7 +148,7 @@ impl Driver {
             let running = self.store.running().into_iter();
             running.filter(|(other, _)| !Arc::ptr_eq(other, slot))
         };
-        let is_voter = |process: &Process| raft.voters.contains(&process.lane.identity().node);
+        let is_voter = |process: &SimProcess| raft.voters.contains(&process.lane.identity().node);
         let voters = others().filter(|(_, process)| is_voter(process)).count();
         let must_hand_over = raft.is_leader
             && raft.has_quorum
@@ -213,7 +213,7 @@ impl Driver {
     }
 
     /// Whether a quorum is left without this lane, none of the voters being lost before.
-    fn can_do_without(&self, slot: &Slot, process: &Process) -> bool {
+    fn can_do_without(&self, slot: &Slot, process: &SimProcess) -> bool {
         let Some((_, leader)) = self.store.leader() else {
             return false;
         };

@@ -10,7 +10,7 @@ use super::Driver;
 use super::members::{ASK_AGAIN_AFTER, LOOK_EVERY, REPLACED_WITHIN};
 use crate::checks::Check;
 use crate::scenario::Range;
-use crate::store::{Death, Process, Slot};
+use crate::store::{Death, SimProcess, Slot};
 
 /// From the loss to the decision to go on without what is lost, in milliseconds.
 const DECIDED_AFTER_MS: Range = (500, 5_000);
@@ -26,7 +26,7 @@ const LEFT_FOR_MS: Range = (0, 4_000);
 const SPARED_PERMILLE: u64 = 400;
 
 /// A lane and its process.
-type Running = (Arc<Slot>, Process);
+type Running = (Arc<Slot>, SimProcess);
 
 impl Driver {
     /// So many voters die at once that the rest cannot agree; a manager has one lane go on; at `end`
@@ -45,7 +45,7 @@ impl Driver {
             Err(reason) => self.wrong(&keeper, format!("could not be told to go on: {reason}")),
         }
         self.store.start(&keeper).await;
-        let leads = |process: &Process| {
+        let leads = |process: &SimProcess| {
             let raft = process.lane.raft();
             raft.is_leader && raft.has_quorum
         };
@@ -78,7 +78,7 @@ impl Driver {
     /// Kills lanes until those that are left cannot agree, and some or all of the rest.
     fn lose_majority(&mut self, keeper: &Slot, others: &[Running]) {
         let voters = others[0].1.lane.raft().voters;
-        let votes = |process: &Process| voters.contains(&process.lane.identity().node);
+        let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
         let mut left = usize::from(keeper.process().is_some_and(|process| votes(&process)));
         for (slot, process) in others {
             let stays = left + usize::from(votes(process));
@@ -113,7 +113,7 @@ impl Driver {
     }
 
     /// A machine that comes back sells on, is told, and joins again.
-    async fn take_back(&mut self, slot: &Arc<Slot>, before: &Process, keeper: &Arc<Slot>) {
+    async fn take_back(&mut self, slot: &Arc<Slot>, before: &SimProcess, keeper: &Arc<Slot>) {
         let is_told = || {
             let process = slot.process();
             process.is_some_and(|process| {

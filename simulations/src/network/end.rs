@@ -13,7 +13,7 @@ use super::Fabric;
 const WAITING_MAX: usize = 64;
 
 /// What a process has told the network.
-pub struct End {
+pub struct NetworkEnd {
     /// Where it is plugged in; a copied disk makes two places of one peer.
     place: PeerId,
     peer: PeerId,
@@ -28,8 +28,8 @@ struct State {
     incoming: Option<mpsc::Sender<Incoming>>,
 }
 
-impl End {
-    pub(super) fn new(place: PeerId, peer: PeerId) -> (Arc<End>, mpsc::Receiver<Incoming>) {
+impl NetworkEnd {
+    pub(super) fn new(place: PeerId, peer: PeerId) -> (Arc<NetworkEnd>, mpsc::Receiver<Incoming>) {
         let (incoming, accepted) = mpsc::channel(WAITING_MAX);
         let state = State {
             members: BTreeSet::new(),
@@ -37,7 +37,7 @@ impl End {
             addresses_of: BTreeSet::new(),
             incoming: Some(incoming),
         };
-        let end = End {
+        let end = NetworkEnd {
             place,
             peer,
             state: Mutex::new(state),
@@ -94,14 +94,14 @@ fn address_of(peer: &PeerId) -> String {
 /// The network as one process has it.
 pub struct SimNet {
     fabric: Arc<Fabric>,
-    end: Arc<End>,
+    end: Arc<NetworkEnd>,
     incoming: tokio::sync::Mutex<mpsc::Receiver<Incoming>>,
 }
 
 impl SimNet {
     pub(super) fn new(
         fabric: Arc<Fabric>,
-        end: Arc<End>,
+        end: Arc<NetworkEnd>,
         incoming: mpsc::Receiver<Incoming>,
     ) -> SimNet {
         SimNet {
@@ -111,7 +111,7 @@ impl SimNet {
         }
     }
 
-    pub fn end(&self) -> &Arc<End> {
+    pub fn end(&self) -> &Arc<NetworkEnd> {
         &self.end
     }
 }

@@ -22,7 +22,7 @@ use providers::{Incoming, NetworkError, PeerId, StreamClass};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-pub use end::{End, SimNet};
+pub use end::{NetworkEnd, SimNet};
 
 use crate::random::Dice;
 use stream::Stream;
@@ -90,7 +90,7 @@ pub struct Fabric {
 struct Inner {
     dice: Dice,
     delay_ms: (u64, u64),
-    ends: BTreeMap<PeerId, Arc<End>>,
+    ends: BTreeMap<PeerId, Arc<NetworkEnd>>,
     /// How many faults cut a direction now, since when, and until when nobody has noticed.
     cuts: BTreeMap<Direction, Cut>,
     streams: Vec<Weak<Stream>>,
@@ -124,7 +124,7 @@ enum Dialled {
 struct NewStream {
     ours: providers::FrameStream,
     theirs: Incoming,
-    to: Arc<End>,
+    to: Arc<NetworkEnd>,
 }
 
 fn millis(dice: &mut Dice, range: (u64, u64)) -> Duration {
@@ -171,7 +171,7 @@ impl Fabric {
     /// Puts a process on the network. An earlier process at the same place must be unplugged; one
     /// of the same peer at another place has a copy of its disk.
     pub fn plug_in(self: &Arc<Self>, place: PeerId, peer: PeerId) -> SimNet {
-        let (end, incoming) = End::new(place.clone(), peer);
+        let (end, incoming) = NetworkEnd::new(place.clone(), peer);
         let before = self.lock().ends.insert(place, end.clone());
         assert!(before.is_none(), "two processes at one place");
         self.changed();
@@ -273,7 +273,7 @@ impl Fabric {
     }
 
     /// Whether `end` takes itself for connected with a member.
-    fn connected(&self, end: &Arc<End>, peer: &PeerId) -> bool {
+    fn connected(&self, end: &Arc<NetworkEnd>, peer: &PeerId) -> bool {
         let inner = self.lock();
         let noticed = |from: &PeerId, to: &PeerId| {
             if inner.cuts.is_empty() {
@@ -294,7 +294,7 @@ impl Fabric {
     }
 
     /// Closes the streams of `end` with those that it no longer admits.
-    fn close_strangers(&self, end: &Arc<End>) {
+    fn close_strangers(&self, end: &Arc<NetworkEnd>) {
         let mut inner = self.lock();
         for stream in inner.live_streams() {
             if stream.touches(end) && !end.admits_stream(stream.other(end), stream.class()) {
@@ -308,7 +308,7 @@ impl Fabric {
 
     async fn open(
         self: &Arc<Self>,
-        end: &Arc<End>,
+        end: &Arc<NetworkEnd>,
         peer: &PeerId,
         class: StreamClass,
     ) -> Result<providers::FrameStream, NetworkError> {
@@ -408,19 +408,19 @@ impl Inner {
     fn dial(
         &mut self,
         fabric: &Arc<Fabric>,
-        end: &Arc<End>,
+        end: &Arc<NetworkEnd>,
         peer: &PeerId,
         class: StreamClass,
     ) -> Dialled {
         let here = end.place();
         let reached = |place: &PeerId| self.carries(here, place) && self.carries(place, here);
-        let all: Vec<Arc<End>> = self
+        let all: Vec<Arc<NetworkEnd>> = self
             .ends
             .values()
             .filter(|other| other.peer() == peer && other.place() != here)
             .cloned()
             .collect();
-        let mut others: Vec<Arc<End>> = all
+        let mut others: Vec<Arc<NetworkEnd>> = all
             .iter()
             .filter(|other| reached(other.place()))
             .cloned()

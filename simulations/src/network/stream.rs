@@ -16,9 +16,9 @@ use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::time::Instant;
 
-use super::{End, Fabric, Passage};
+use super::{Fabric, NetworkEnd, Passage};
 use crate::executor::spawn_world;
-use crate::trace::{self, Kind};
+use crate::trace::{self, TraceKind};
 
 /// Frames on their way in one direction; the sender waits for a place.
 const IN_FLIGHT_MAX: usize = 256;
@@ -31,7 +31,7 @@ pub struct Stream {
 }
 
 struct Side {
-    end: Arc<End>,
+    end: Arc<NetworkEnd>,
     /// What this side sends vanishes.
     lost: AtomicBool,
     broken: Broken,
@@ -71,7 +71,7 @@ impl Broken {
 }
 
 impl Side {
-    fn new(end: Arc<End>) -> Side {
+    fn new(end: Arc<NetworkEnd>) -> Side {
         Side {
             end,
             lost: AtomicBool::new(false),
@@ -82,7 +82,11 @@ impl Side {
 }
 
 impl Stream {
-    pub fn new(opener: Arc<End>, acceptor: Arc<End>, class: StreamClass) -> Arc<Stream> {
+    pub fn new(
+        opener: Arc<NetworkEnd>,
+        acceptor: Arc<NetworkEnd>,
+        class: StreamClass,
+    ) -> Arc<Stream> {
         Arc::new(Stream {
             class,
             sides: [Side::new(opener), Side::new(acceptor)],
@@ -93,12 +97,12 @@ impl Stream {
         self.class
     }
 
-    pub fn touches(&self, end: &Arc<End>) -> bool {
+    pub fn touches(&self, end: &Arc<NetworkEnd>) -> bool {
         self.sides.iter().any(|side| Arc::ptr_eq(&side.end, end))
     }
 
     /// The peer at the side that is not `end`.
-    pub fn other(&self, end: &Arc<End>) -> &PeerId {
+    pub fn other(&self, end: &Arc<NetworkEnd>) -> &PeerId {
         let other = usize::from(Arc::ptr_eq(&self.sides[0].end, end));
         self.sides[other].end.peer()
     }
@@ -126,11 +130,11 @@ impl Stream {
         self.end_side(1, acceptor_after);
     }
 
-    pub fn end_for(self: &Arc<Self>, end: &Arc<End>, after: Duration) {
+    pub fn end_for(self: &Arc<Self>, end: &Arc<NetworkEnd>, after: Duration) {
         self.end_side(usize::from(!Arc::ptr_eq(&self.sides[0].end, end)), after);
     }
 
-    pub fn end_for_other_than(self: &Arc<Self>, end: &Arc<End>, after: Duration) {
+    pub fn end_for_other_than(self: &Arc<Self>, end: &Arc<NetworkEnd>, after: Duration) {
         self.end_side(usize::from(Arc::ptr_eq(&self.sides[0].end, end)), after);
     }
 
@@ -236,7 +240,7 @@ impl Sink {
         let (class, len) = (self.stream.class, frame.len());
         let hash = trace::hash_of(frame);
         let fields = [class as u64, len as u64, hash];
-        trace::record(Kind::Frame, &fields, || {
+        trace::record(TraceKind::Frame, &fields, || {
             format!("{from} to {to} {class:?} {len} bytes {hash:016x}")
         });
     }

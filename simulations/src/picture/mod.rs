@@ -11,7 +11,7 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use crate::scenario::Scenario;
-use crate::simulation::Report;
+use crate::simulation::RunReport;
 
 const PAGE: &str = include_str!("page.html");
 const STYLE: &str = include_str!("style.css");
@@ -21,12 +21,12 @@ const SCRIPT: &str = include_str!("script.js");
 const PLACES: [&str; 3] = ["/*STYLE*/", "/*DATA*/", "/*SCRIPT*/"];
 
 /// Writes the page of a simulation.
-pub fn write(path: &Path, scenario: &Scenario, report: &Report) -> anyhow::Result<()> {
+pub fn write(path: &Path, scenario: &Scenario, report: &RunReport) -> anyhow::Result<()> {
     let page = page(scenario, report);
     fs::write(path, page).with_context(|| format!("{} cannot be written", path.display()))
 }
 
-fn page(scenario: &Scenario, report: &Report) -> String {
+fn page(scenario: &Scenario, report: &RunReport) -> String {
     let [style, data, script] = PLACES;
     PAGE.replace(style, STYLE)
         .replace(script, SCRIPT)
@@ -38,7 +38,7 @@ fn inline(data: &Value) -> String {
     data.to_string().replace('<', "\\u003c")
 }
 
-fn everything(scenario: &Scenario, report: &Report) -> Value {
+fn everything(scenario: &Scenario, report: &RunReport) -> Value {
     let checks: BTreeMap<&str, Value> = crate::Check::ALL
         .iter()
         .map(|check| {

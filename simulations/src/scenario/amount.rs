@@ -7,30 +7,30 @@ use serde::{Deserialize, Deserializer};
 
 /// So many cents, not below zero.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Amount(pub i64);
+pub struct Cents(pub i64);
 
-impl Amount {
-    fn parse(text: &str) -> Option<Amount> {
+impl Cents {
+    fn parse(text: &str) -> Option<Cents> {
         let (whole, cents) = text.split_once('.')?;
         let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
         let fits = (1..=9).contains(&whole.len()) && cents.len() == 2;
         if !fits || !digits(whole) || !digits(cents) {
             return None;
         }
-        format!("{whole}{cents}").parse().ok().map(Amount)
+        format!("{whole}{cents}").parse().ok().map(Cents)
     }
 }
 
-impl fmt::Display for Amount {
+impl fmt::Display for Cents {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{:02}", self.0 / 100, self.0 % 100)
     }
 }
 
-impl<'de> Deserialize<'de> for Amount {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Amount, D::Error> {
+impl<'de> Deserialize<'de> for Cents {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Cents, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let amount = Amount::parse(&text);
+        let amount = Cents::parse(&text);
         amount.ok_or_else(|| D::Error::custom(format!("'{text}' is no amount: write \"12.50\"")))
     }
 }
@@ -42,8 +42,8 @@ mod tests {
     #[test]
     fn an_amount_is_read_with_its_cents() {
         let check = |text: &str, expected: Option<i64>| {
-            let amount = Amount::parse(text);
-            assert_eq!(amount, expected.map(Amount), "{text}");
+            let amount = Cents::parse(text);
+            assert_eq!(amount, expected.map(Cents), "{text}");
             assert!(amount.is_none_or(|amount| amount.to_string() == text));
         };
         check("0.00", Some(0));

@@ -18,7 +18,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use crate::office::Wan;
-pub use amount::Amount;
+pub use amount::Cents;
 pub use error::ScenarioError;
 pub use fault::{FaultPart, Link, What, Who};
 use span::minutes_of_day;
@@ -154,7 +154,7 @@ pub struct ExpectPart {
     pub sales_at_copies_min: u64,
     /// The most that may be given beyond what gift cards, credit notes, receipts and the like held.
     #[serde(default)]
-    pub overpaid_max: Amount,
+    pub overpaid_max: Cents,
     /// The most exceptions that may say what did not happen.
     #[serde(default)]
     pub false_exceptions_max: u64,
@@ -413,52 +413,7 @@ impl fmt::Display for Scenario {
         if let Some(entries) = self.snapshot_after {
             writeln!(f, "snapshot_after = {entries}")?;
         }
-        let ExpectPart {
-            settles_within,
-            held_max,
-            failover_max,
-            sales_min,
-            sales_at_copies_min,
-            overpaid_max,
-            false_exceptions_max,
-        } = &self.expect;
-        writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
-        writeln!(f, "held_max = \"{held_max}\"\nsales_min = {sales_min}")?;
-        writeln!(f, "sales_at_copies_min = {sales_at_copies_min}")?;
-        writeln!(f, "overpaid_max = \"{overpaid_max}\"")?;
-        writeln!(f, "false_exceptions_max = {false_exceptions_max}")?;
-        if let Some(failover_max) = failover_max {
-            writeln!(f, "failover_max = \"{failover_max}\"")?;
-        }
-        let WorkPart {
-            rate,
-            scans,
-            walk_aways_permille,
-            corrections_permille,
-            lost_answers_permille,
-            suspends_permille,
-            returns_permille,
-            twice_permille,
-            drawer_permille,
-            sign_offs_permille,
-            customers_permille,
-            credit_permille,
-        } = &self.work;
-        writeln!(
-            f,
-            "\n[work]\nrate = {rate:?}\nscans = [{}, {}]",
-            scans.0, scans.1
-        )?;
-        writeln!(f, "walk_aways_permille = {walk_aways_permille}")?;
-        writeln!(f, "corrections_permille = {corrections_permille}")?;
-        writeln!(f, "lost_answers_permille = {lost_answers_permille}")?;
-        writeln!(f, "suspends_permille = {suspends_permille}")?;
-        writeln!(f, "returns_permille = {returns_permille}")?;
-        writeln!(f, "twice_permille = {twice_permille}")?;
-        writeln!(f, "drawer_permille = {drawer_permille}")?;
-        writeln!(f, "sign_offs_permille = {sign_offs_permille}")?;
-        writeln!(f, "customers_permille = {customers_permille}")?;
-        writeln!(f, "credit_permille = {credit_permille}")?;
+        write!(f, "{}{}", self.expect, self.work)?;
         let (low, high) = self.network.delay_ms;
         writeln!(f, "\n[network]\ndelay_ms = [{low}, {high}]")?;
         let (low, high) = self.wan.delay_ms;
@@ -481,6 +436,64 @@ impl fmt::Display for Scenario {
         self.faults
             .iter()
             .try_for_each(|fault| write!(f, "\n{fault}"))
+    }
+}
+
+impl fmt::Display for ExpectPart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ExpectPart {
+            settles_within,
+            held_max,
+            failover_max,
+            sales_min,
+            sales_at_copies_min,
+            overpaid_max,
+            false_exceptions_max,
+        } = self;
+        writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
+        writeln!(f, "held_max = \"{held_max}\"\nsales_min = {sales_min}")?;
+        writeln!(f, "sales_at_copies_min = {sales_at_copies_min}")?;
+        writeln!(f, "overpaid_max = \"{overpaid_max}\"")?;
+        writeln!(f, "false_exceptions_max = {false_exceptions_max}")?;
+        if let Some(failover_max) = failover_max {
+            writeln!(f, "failover_max = \"{failover_max}\"")?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for WorkPart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let WorkPart {
+            rate,
+            scans,
+            walk_aways_permille,
+            corrections_permille,
+            lost_answers_permille,
+            suspends_permille,
+            returns_permille,
+            twice_permille,
+            drawer_permille,
+            sign_offs_permille,
+            customers_permille,
+            credit_permille,
+        } = self;
+        writeln!(
+            f,
+            "\n[work]\nrate = {rate:?}\nscans = [{}, {}]",
+            scans.0, scans.1
+        )?;
+        writeln!(f, "walk_aways_permille = {walk_aways_permille}")?;
+        writeln!(f, "corrections_permille = {corrections_permille}")?;
+        writeln!(f, "lost_answers_permille = {lost_answers_permille}")?;
+        writeln!(f, "suspends_permille = {suspends_permille}")?;
+        writeln!(f, "returns_permille = {returns_permille}")?;
+        writeln!(f, "twice_permille = {twice_permille}")?;
+        writeln!(f, "drawer_permille = {drawer_permille}")?;
+        writeln!(f, "sign_offs_permille = {sign_offs_permille}")?;
+        writeln!(f, "customers_permille = {customers_permille}")?;
+        writeln!(f, "credit_permille = {credit_permille}")?;
+        Ok(())
     }
 }
 

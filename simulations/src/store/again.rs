@@ -8,7 +8,7 @@ use lane::{PinCheck, Survey, confirm, survey};
 use ledger::LaneId;
 use sale::Pin;
 
-use super::{Process, Slot, Store};
+use super::{SimProcess, Slot, Store};
 use crate::checks::{Copied, Gone};
 use crate::goods;
 
@@ -74,7 +74,7 @@ impl Store {
         self: &Arc<Self>,
         machine: &Arc<Slot>,
         lane: LaneId,
-        inviter: &(Arc<Slot>, Process),
+        inviter: &(Arc<Slot>, SimProcess),
     ) -> Option<Arc<Slot>> {
         machine.gone.send_replace(true);
         let code = inviter.1.invite().await.ok()?;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::CommandRequest;
 use lane::{Code, Lane, ProposeFailure};
-use ledger::{Command, LaneId, LeftWhy, Outcome, Seq};
+use ledger::{LaneId, LeftWhy, Outcome, Proposal, Seq};
 use providers::PeerId;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -24,7 +24,7 @@ pub struct Slot {
     pub clock: Arc<SimClock>,
     pub device: SimDevice,
     /// The process that runs, if one does.
-    pub(super) process: watch::Sender<Option<Process>>,
+    pub(super) process: watch::Sender<Option<SimProcess>>,
     /// Whether its disk is lost, and it with it.
     pub(super) gone: watch::Sender<bool>,
     /// Whether another machine has gone on as its lane, so that it has to stop.
@@ -77,7 +77,7 @@ pub(super) struct Begun {
 
 /// A lane's process.
 #[derive(Clone)]
-pub struct Process {
+pub struct SimProcess {
     pub lane: Lane,
     /// Which process of its lane this is, from 1.
     pub run: u32,
@@ -85,7 +85,7 @@ pub struct Process {
     pub(super) executor: Executor,
 }
 
-impl Process {
+impl SimProcess {
     /// Runs something in this process; `None` if it is killed before that is done.
     pub(super) async fn within<T, F>(
         &self,
@@ -101,7 +101,7 @@ impl Process {
     }
 
     /// Has the store agree on a change.
-    pub async fn propose(&self, command: Command) -> Result<Outcome, ProposeFailure> {
+    pub async fn propose(&self, command: Proposal) -> Result<Outcome, ProposeFailure> {
         self.within(async move |lane: Lane| lane.propose(&command).await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))
@@ -109,7 +109,7 @@ impl Process {
 
     /// Takes a lane out of the store, on a manager's word.
     pub async fn retire(&self, lane: LaneId) -> Result<Outcome, ProposeFailure> {
-        let command = Command::Retire {
+        let command = Proposal::Retire {
             lane,
             why: LeftWhy::Retired,
             by: "manager".to_owned(),
@@ -139,11 +139,11 @@ impl Process {
 }
 
 impl Slot {
-    pub fn process(&self) -> Option<Process> {
+    pub fn process(&self) -> Option<SimProcess> {
         self.process.borrow().clone()
     }
 
-    pub fn watch(&self) -> watch::Receiver<Option<Process>> {
+    pub fn watch(&self) -> watch::Receiver<Option<SimProcess>> {
         self.process.subscribe()
     }
 

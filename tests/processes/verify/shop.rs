@@ -9,7 +9,7 @@ use std::sync::Arc;
 use catalog::{BookVersion, DepartmentId, EmployeeId, Item, ItemId, Record, TaxId};
 use futures::executor::block_on;
 use hq::{HqStore, SqliteStore};
-use ledger::{Command, Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, StoreId, apply};
+use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
 use money::{Currency, Money, Quantity, Rate, Unit};
 use providers::SharedDisk;
 use rusqlite::Connection;
@@ -317,7 +317,7 @@ impl Shop {
             0 => self.beginning(),
             _ => Vec::new(),
         };
-        let ingest = |entry: &Entry| Command::Ingest {
+        let ingest = |entry: &Entry| Proposal::Ingest {
             entries: vec![entry.clone()],
         };
         let commands = beginning.into_iter().chain(entries.iter().map(ingest));
@@ -334,9 +334,9 @@ impl Shop {
         self.disk(&self.dir(lane));
     }
 
-    fn beginning(&self) -> Vec<Command> {
+    fn beginning(&self) -> Vec<Proposal> {
         let peer = |lane: usize| format!("peer {lane}");
-        let mut commands = vec![Command::CreateStore {
+        let mut commands = vec![Proposal::CreateStore {
             store: self.store,
             name: "Corner shop".to_owned(),
             lane: self.lane(0),
@@ -345,13 +345,13 @@ impl Shop {
             supports: ledger::CLUSTER_VERSION,
         }];
         for lane in 1..LANES {
-            commands.push(Command::Invite {
+            commands.push(Proposal::Invite {
                 invitation: lane as u32,
                 code_hash: [0; 32],
                 expires_ms: 10,
                 by: self.lane(0),
             });
-            commands.push(Command::Admit {
+            commands.push(Proposal::Admit {
                 invitation: lane as u32,
                 lane: self.lane(lane),
                 lane_name: format!("Lane {}", lane + 1),
@@ -359,7 +359,7 @@ impl Shop {
                 now_ms: 5,
             });
         }
-        commands.push(Command::Reference {
+        commands.push(Proposal::Reference {
             author: "Ada".to_owned(),
             records: vec![Record::Item(item())],
         });

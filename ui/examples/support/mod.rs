@@ -9,9 +9,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use api::{
-    CustomerFound, CustomerKnown, Done, FirstRun, HqStatus, ItemFound, Lane, LaneStatus, LaneView,
-    Mode, PeerStatus, PrinterStatus, Problem, Query, QueryReply, ReceiptFound, SlipFound, Ticket,
-    Update, price_with_unit,
+    CustomerFound, CustomerKnown, Done, FirstRun, HqStatus, ItemFound, LanePort, LaneStatus,
+    LaneView, Mode, PeerStatus, PrinterStatus, Problem, Query, QueryReply, ReceiptFound, SlipFound,
+    Ticket, Update, price_with_unit,
 };
 use catalog::{
     BookVersion, Customer, CustomerField, CustomerId, Department, DepartmentId, Employee,
@@ -312,7 +312,7 @@ pub struct Handle(pub Rc<RefCell<Inside>>);
 struct InMemory(Handle);
 
 /// A lane that is up, with its handle.
-pub fn lane() -> (Box<dyn Lane>, Handle) {
+pub fn lane() -> (Box<dyn LanePort>, Handle) {
     let file = PromotionFile::parse(PROMOTIONS).expect("the promotions above are sound");
     let inside = Inside {
         store: Store::new(),
@@ -347,7 +347,7 @@ pub fn lane() -> (Box<dyn Lane>, Handle) {
 }
 
 /// A register that is no lane yet.
-pub fn new_register() -> (Box<dyn Lane>, Handle) {
+pub fn new_register() -> (Box<dyn LanePort>, Handle) {
     let (lane, handle) = lane();
     let mut inside = handle.0.borrow_mut();
     inside.is_new = true;
@@ -356,7 +356,7 @@ pub fn new_register() -> (Box<dyn Lane>, Handle) {
     (lane, handle)
 }
 
-impl Lane for InMemory {
+impl LanePort for InMemory {
     fn submit(&mut self, ticket: Ticket, command: Command) {
         self.0.0.borrow_mut().submit(ticket, command);
     }

@@ -8,8 +8,8 @@ use super::{
     answers, ask, close_panels, first_run, leave_out, lists, notify, open_form, pay, pressed,
     queue, send, sound, tell,
 };
-use crate::commands::{Action, Menu, Place};
-use crate::entry::{Entered, is_barcode, parse};
+use crate::commands::{Action, Menu, Situation};
+use crate::entry::{ItemEntry, is_barcode, parse};
 use crate::form::{FieldKind, Form, FormResult, Purpose, has_reason};
 use crate::message::{Effect, Sound};
 use crate::model::{Job, Lack, Model, NoticeKind, Question, Queued};
@@ -21,13 +21,13 @@ pub(super) fn submit(model: &mut Model) {
         down.retry_at_ms = 0;
     }
     match model.place() {
-        Place::Starting => {}
-        Place::SignIn => sign_in(model),
-        Place::Locked => unlock(model),
-        Place::Question => question(model),
-        Place::Panel | Place::FirstRun => panel(model),
-        Place::Change if model.entry.is_empty() => next_customer(model),
-        Place::Paying => {
+        Situation::Starting => {}
+        Situation::SignIn => sign_in(model),
+        Situation::Locked => unlock(model),
+        Situation::Question => question(model),
+        Situation::Panel | Situation::FirstRun => panel(model),
+        Situation::Change if model.entry.is_empty() => next_customer(model),
+        Situation::Paying => {
             match plain(model.entry.text()).filter(|_| !is_barcode(model.entry.text())) {
                 Some(amount) => {
                     model.entry.clear();
@@ -36,12 +36,12 @@ pub(super) fn submit(model: &mut Model) {
                 None => item(model),
             }
         }
-        Place::Sale if model.entry.is_empty() => {
+        Situation::Sale if model.entry.is_empty() => {
             if let Some(line) = model.selected {
                 line_touched(model, line);
             }
         }
-        Place::Sale | Place::Change => item(model),
+        Situation::Sale | Situation::Change => item(model),
     }
 }
 
@@ -86,8 +86,8 @@ fn unlock(model: &mut Model) {
 /// An item was scanned or typed.
 pub(super) fn item(model: &mut Model) {
     match parse(&model.entry.take()) {
-        Entered::Nothing => {}
-        Entered::QuantityOnly { quantity } => {
+        ItemEntry::Nothing => {}
+        ItemEntry::QuantityOnly { quantity } => {
             model.entry.push(&format!("{quantity}*"));
             tell(
                 model,
@@ -96,7 +96,7 @@ pub(super) fn item(model: &mut Model) {
                 "told-quantity-hint",
             );
         }
-        Entered::Code { code, quantity } => scan(model, code, quantity),
+        ItemEntry::Code { code, quantity } => scan(model, code, quantity),
     }
 }
 
@@ -116,7 +116,7 @@ fn scan(model: &mut Model, code: String, quantity: Option<String>) {
 pub(super) fn tile(model: &mut Model, code: String) {
     let typed = model.entry.take();
     let quantity = match parse(&typed) {
-        Entered::QuantityOnly { quantity } => Some(quantity),
+        ItemEntry::QuantityOnly { quantity } => Some(quantity),
         _ => plain(&typed),
     };
     scan(model, code, quantity);
@@ -257,7 +257,7 @@ fn answer_list(model: &mut Model, list: &Listing, text: &str) {
     match (&list.of, chosen) {
         // What is typed may be a code after all: only where it is none, the goods of that name are meant.
         (ListOf::Items { as_typed: true, .. }, chosen) => {
-            if let (Entered::Code { code, .. }, Some(Pick::Sell(meant))) = (parse(text), chosen) {
+            if let (ItemEntry::Code { code, .. }, Some(Pick::Sell(meant))) = (parse(text), chosen) {
                 model.meant = Some((code, meant));
             }
             over_panel(model);

@@ -4,7 +4,7 @@ use api::{Paper, Query};
 use sale::{Command, DocumentKind, PayWith, Refusal};
 
 use super::{ask, close_panels, enter, lists, open, open_form, pay, refuse, send, tell};
-use crate::commands::{Action, Menu, Place};
+use crate::commands::{Action, Menu, Situation};
 use crate::entry::is_barcode;
 use crate::form::Purpose;
 use crate::message::Effect;
@@ -228,7 +228,7 @@ fn name_item(model: &mut Model) {
 /// Marks a line and offers what can be done with it. While money is taken, or something must be answered first, it is
 /// marked only.
 pub(super) fn line_touched(model: &mut Model, line: u32) {
-    let is_free = matches!(model.place(), Place::Sale | Place::Panel);
+    let is_free = matches!(model.place(), Situation::Sale | Situation::Panel);
     model.selected = Some(line);
     if is_free {
         close_panels(model);

@@ -3,8 +3,8 @@
 use api::Query;
 
 use super::{ask, open};
-use crate::commands::{Action, Place};
-use crate::entry::{Entered, is_barcode, parse};
+use crate::commands::{Action, Situation};
+use crate::entry::{ItemEntry, is_barcode, parse};
 use crate::model::Model;
 use crate::panel::{ListOf, ListRow, Listing, Panel, Pick};
 use crate::status::{approval_words, state_rows};
@@ -24,7 +24,12 @@ pub(super) fn look(model: &mut Model) {
                 return;
             }
         }
-        None if is_name && matches!(model.place(), Place::Sale | Place::Paying | Place::Change) => {
+        None if is_name
+            && matches!(
+                model.place(),
+                Situation::Sale | Situation::Paying | Situation::Change
+            ) =>
+        {
             super::enter::put_receipt_away(model);
             let of = ListOf::Items {
                 quantity: None,
@@ -39,7 +44,7 @@ pub(super) fn look(model: &mut Model) {
 
 /// Whether letters are typed that begin a name: two of them, behind a quantity or not.
 fn is_name(text: &str) -> bool {
-    let Entered::Code { code, .. } = parse(text) else {
+    let ItemEntry::Code { code, .. } = parse(text) else {
         return false;
     };
     let mut letters = code.chars();
@@ -50,7 +55,7 @@ fn is_name(text: &str) -> bool {
 /// Asks the lane for what is typed, one question at a time.
 pub(super) fn search(model: &mut Model) {
     let typed = match parse(model.entry.text()) {
-        Entered::Code { code, .. } => code,
+        ItemEntry::Code { code, .. } => code,
         _ => String::new(),
     };
     let Some(Panel::List(list)) = model.panels.last_mut() else {
@@ -77,9 +82,9 @@ pub(super) fn search(model: &mut Model) {
 /// Looks for items, by what is typed already.
 pub(super) fn find(model: &mut Model) {
     let (quantity, text) = match parse(model.entry.text()) {
-        Entered::Nothing => (None, String::new()),
-        Entered::QuantityOnly { quantity } => (Some(quantity), String::new()),
-        Entered::Code { code, quantity } => (quantity, code),
+        ItemEntry::Nothing => (None, String::new()),
+        ItemEntry::QuantityOnly { quantity } => (Some(quantity), String::new()),
+        ItemEntry::Code { code, quantity } => (quantity, code),
     };
     model.panels.clear();
     let of = ListOf::Items {

@@ -6,7 +6,7 @@ use lucide_icons::Icon;
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::layout::{ScreenLayout, grid, split_right};
 use super::{keypad, panel, tender};
-use crate::commands::{Action, Place};
+use crate::commands::{Action, Situation};
 use crate::form::FieldKind;
 use crate::message::Message;
 use crate::model::{Lack, Notice, NoticeKind};
@@ -31,9 +31,9 @@ const NOTES: usize = 3;
 pub fn show(c: &mut Canvas<'_>, places: &ScreenLayout) {
     entry(c, places.entry);
     match c.model.place() {
-        Place::Question => panel::question(c, places.panel),
-        Place::Panel => panel::show(c, places.panel),
-        Place::Paying => tender::show(c, places.panel),
+        Situation::Question => panel::question(c, places.panel),
+        Situation::Panel => panel::show(c, places.panel),
+        Situation::Paying => tender::show(c, places.panel),
         _ => {
             tabs(c, places.tabs);
             match c.model.page.filter(|_| !c.model.tiles.is_empty()) {
@@ -64,7 +64,7 @@ pub fn hint(c: &Canvas<'_>) -> String {
         return c.say(id).to_owned();
     }
     let id = match c.model.panels.last() {
-        _ if c.model.place() == Place::SignIn => match c.model.signing_in {
+        _ if c.model.place() == Situation::SignIn => match c.model.signing_in {
             Some(_) => "ask-pin",
             None => "ask-employee",
         },

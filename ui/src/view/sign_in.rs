@@ -6,7 +6,7 @@ use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, Pad};
 use super::keys;
 use super::layout::{grid, split_top};
-use crate::commands::Place;
+use crate::commands::Situation;
 use crate::message::Message;
 use crate::theme;
 
@@ -14,7 +14,7 @@ const WIDTH: f32 = 460.0;
 const HEIGHT: f32 = 560.0;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    let is_locked = c.model.place() == Place::Locked;
+    let is_locked = c.model.place() == Situation::Locked;
     let people = if is_locked {
         Vec::new()
     } else {

@@ -7,7 +7,7 @@
 use expect_test::Expect;
 use sale::Command;
 use ui::commands::{Action, COMMANDS, Menu, info};
-use ui::keys::{Input, message};
+use ui::keys::{KeyInput, message};
 use ui::message::{Effect, Message, Sound};
 use ui::model::Model;
 use ui::panel::Panel;
@@ -17,7 +17,7 @@ use crate::support;
 
 pub struct Bench {
     pub model: Model,
-    lane: Box<dyn api::Lane>,
+    lane: Box<dyn api::LanePort>,
     pub handle: support::Handle,
     pub fullscreen: usize,
     pub sounds: Vec<Sound>,
@@ -35,7 +35,7 @@ impl Bench {
         Bench::on(support::new_register())
     }
 
-    fn on((lane, handle): (Box<dyn api::Lane>, support::Handle)) -> Bench {
+    fn on((lane, handle): (Box<dyn api::LanePort>, support::Handle)) -> Bench {
         let mut bench = Bench {
             model: Model::new(),
             lane,
@@ -117,7 +117,7 @@ impl Bench {
             Some(name) => {
                 let mut keys = COMMANDS.iter().filter_map(|row| row.key);
                 self.strokes += 1;
-                Input::Key(
+                KeyInput::Key(
                     keys.find(|key| key.name() == name)
                         .expect("the table has the key"),
                 )
@@ -125,7 +125,7 @@ impl Bench {
             None => {
                 let is_scanned = token.contains('{');
                 self.strokes += if is_scanned { 0 } else { token.chars().count() };
-                Input::Text(expand(token))
+                KeyInput::Text(expand(token))
             }
         };
         if let Some(message) = message(input) {

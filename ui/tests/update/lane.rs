@@ -2,7 +2,7 @@
 
 use api::{Mode, Problem, QueryReply, Update};
 use ui::commands::Action;
-use ui::entry::Entry;
+use ui::entry::EntryText;
 use ui::message::{Message, Sound};
 use ui::model::{Model, NoticeKind, OUTBOX_MAX, Question};
 use ui::update::update;
@@ -165,7 +165,7 @@ fn nothing_is_taken_before_the_lane_has_shown_itself() {
     ] {
         assert_eq!(update(&mut model, message), Vec::new());
     }
-    assert_eq!(model.entry, Entry::default());
+    assert_eq!(model.entry, EntryText::default());
     assert_eq!(model.question, None::<Question>);
 }
 

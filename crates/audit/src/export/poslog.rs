@@ -23,7 +23,7 @@ const OWN: &str = "Lanemesh";
 type Attributes<'a> = &'a [(&'a str, &'a str)];
 
 /// Where something happened.
-pub struct Place<'a> {
+pub struct Workstation<'a> {
     /// Head office's number of the store, or its id.
     pub store: &'a str,
     pub store_name: &'a str,
@@ -59,7 +59,11 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes what happened on a register, where the standard has something for it; whether it did.
-    pub fn event(&mut self, place: &Place<'_>, happened: &Happened<'_>) -> std::io::Result<bool> {
+    pub fn event(
+        &mut self,
+        place: &Workstation<'_>,
+        happened: &Happened<'_>,
+    ) -> std::io::Result<bool> {
         let event = happened.event;
         let Some((at, by)) = happened.at() else {
             return Ok(false);
@@ -93,7 +97,14 @@ impl<W: Write> PosLog<W> {
             self.text("CurrencyCode", &[], amount.currency().code())?;
         }
         self.text("BeginDateTime", &[], &at.iso())?;
-        match event {
+        self.control(happened, at)?;
+        self.close("Transaction")?;
+        Ok(true)
+    }
+
+    /// The body of a transaction that is not a sale.
+    fn control(&mut self, happened: &Happened<'_>, at: LocalTime) -> std::io::Result<()> {
+        match happened.event {
             Event::SignedIn { .. } => self.session("OperatorSignOn", at)?,
             Event::SignedOut { .. } => self.session("OperatorSignOff", at)?,
             Event::NoSale { reason, .. } => {
@@ -132,10 +143,9 @@ impl<W: Write> PosLog<W> {
                 }
                 log.close("TillSettle")
             })?,
-            _ => unreachable!("every other event was left above"),
+            _ => unreachable!("`event` writes all other events"),
         }
-        self.close("Transaction")?;
-        Ok(true)
+        Ok(())
     }
 
     fn session(&mut self, name: &str, at: LocalTime) -> std::io::Result<()> {
@@ -220,7 +230,7 @@ impl<W: Write> PosLog<W> {
     /// A sale that was put aside or given up.
     fn unpaid(
         &mut self,
-        place: &Place<'_>,
+        place: &Workstation<'_>,
         unpaid: &Unpaid<'_>,
         at: LocalTime,
         by: Option<&EmployeeId>,
@@ -271,7 +281,7 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Where something happened, as every transaction begins.
-    fn header(&mut self, place: &Place<'_>, id: Option<&str>) -> std::io::Result<()> {
+    fn header(&mut self, place: &Workstation<'_>, id: Option<&str>) -> std::io::Result<()> {
         self.open("BusinessUnit", &[])?;
         let unit = [("Name", place.store_name), ("TypeCode", "RetailStore")];
         self.text("UnitID", &unit, place.store)?;
@@ -288,7 +298,7 @@ impl<W: Write> PosLog<W> {
         }
     }
 
-    fn receipt(&mut self, place: &Place<'_>, receipt: &Receipt) -> std::io::Result<()> {
+    fn receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) -> std::io::Result<()> {
         let kind = kind(receipt);
         self.open("Transaction", &[("TypeCode", kind)])?;
         self.header(place, Some(&receipt.id))?;
@@ -616,6 +626,11 @@ impl<W: Write> PosLog<W> {
         };
         self.open("Tender", &[("TenderType", kind), ("TypeCode", code)])?;
         self.amount("Amount", amount)?;
+        self.tender_details(tender)?;
+        self.close("Tender")
+    }
+
+    fn tender_details(&mut self, tender: &Tender) -> std::io::Result<()> {
         match tender {
             Tender::ForeignCash { given, rate, .. } => {
                 self.open("ForeignCurrency", &[])?;
@@ -659,7 +674,7 @@ impl<W: Write> PosLog<W> {
             }
             Tender::Cash { .. } | Tender::Rounding { .. } | Tender::Cheque { .. } => {}
         }
-        self.close("Tender")
+        Ok(())
     }
 }
 

@@ -46,16 +46,16 @@ const COLUMNS: [&str; 25] = [
 /// By which spreadsheets know that the file is in UTF-8.
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-pub struct Table<W: Write> {
+pub struct CsvTable<W: Write> {
     out: csv::Writer<W>,
 }
 
-impl<W: Write> Table<W> {
-    pub fn begin(mut out: W) -> csv::Result<Table<W>> {
+impl<W: Write> CsvTable<W> {
+    pub fn begin(mut out: W) -> csv::Result<CsvTable<W>> {
         out.write_all(BYTE_ORDER_MARK)?;
         let mut out = csv::Writer::from_writer(out);
         out.write_record(COLUMNS)?;
-        Ok(Table { out })
+        Ok(CsvTable { out })
     }
 
     pub fn end(mut self) -> std::io::Result<()> {

@@ -10,7 +10,7 @@ use sale::{
     Receipt, Register, Tender, evolve,
 };
 
-use super::{Happened, Place, PosLog, Table};
+use super::{CsvTable, Happened, PosLog, Workstation};
 use crate::golden;
 
 fn events() -> Vec<Event> {
@@ -150,7 +150,7 @@ fn each(mut take: impl FnMut(&Happened<'_>)) {
 fn poslog() -> String {
     let mut log = PosLog::begin(Vec::new()).unwrap();
     each(|happened| {
-        let place = Place {
+        let place = Workstation {
             store: "0042",
             store_name: "Müller & Söhne\u{1}",
             lane: happened.lane,
@@ -169,7 +169,7 @@ fn receipts_and_cash_as_a_poslog() {
 #[test]
 fn receipts_as_a_table() {
     let mut bytes = Vec::new();
-    let mut table = Table::begin(&mut bytes).unwrap();
+    let mut table = CsvTable::begin(&mut bytes).unwrap();
     each(|happened| {
         table.event(happened).unwrap();
     });

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 
 use ledger::{StateHash, Table, TableError, Tables};
 
-use super::applied::Applied;
+use super::applied::StateSummary;
 use super::audit::{Audit, STATE_REMEDY};
-use super::findings::Check;
+use super::findings::AuditCheck;
 use super::rows::differing_tables;
 
 /// Lanes that agree: places in the list of states. The first stands for all.
 type Group = Vec<usize>;
 
 /// Compares the states with each other.
-pub fn check(audit: &mut Audit, states: &[(Applied, &dyn Tables)]) {
+pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
     let mut groups: Vec<Group> = Vec::new();
     let newest = states.iter().map(|(state, _)| state.epoch.number).max();
     for (i, (state, _)) in states.iter().enumerate() {
@@ -41,7 +41,7 @@ pub fn check(audit: &mut Audit, states: &[(Applied, &dyn Tables)]) {
         }
     }
     let lanes = groups.iter().map(Vec::len).sum::<usize>();
-    audit.findings.checked(Check::Agreement, lanes as u64);
+    audit.findings.checked(AuditCheck::Agreement, lanes as u64);
     // The largest group is taken to be right.
     groups.sort_by_key(|group| std::cmp::Reverse(group.len()));
     let Some((most, others)) = groups.split_first() else {
@@ -53,12 +53,17 @@ pub fn check(audit: &mut Audit, states: &[(Applied, &dyn Tables)]) {
 }
 
 /// The newest log index at which both hashes are known, and the two hashes.
-fn shared(left: &Applied, right: &Applied) -> Option<(u64, StateHash, StateHash)> {
+fn shared(left: &StateSummary, right: &StateSummary) -> Option<(u64, StateHash, StateHash)> {
     let mut newest_first = left.hashes.iter().rev();
     newest_first.find_map(|(index, hash)| Some((*index, *hash, *right.hashes.get(index)?)))
 }
 
-fn disagree(audit: &mut Audit, states: &[(Applied, &dyn Tables)], most: &Group, other: &Group) {
+fn disagree(
+    audit: &mut Audit,
+    states: &[(StateSummary, &dyn Tables)],
+    most: &Group,
+    other: &Group,
+) {
     let names = |group: &Group| {
         let places = group.iter().map(|i| states[*i].0.place.as_str());
         places.collect::<Vec<_>>().join(", ")
@@ -87,7 +92,7 @@ fn disagree(audit: &mut Audit, states: &[(Applied, &dyn Tables)], most: &Group, 
     );
     audit
         .findings
-        .problem(Check::Agreement, &names(other), message);
+        .problem(AuditCheck::Agreement, &names(other), message);
 }
 
 fn in_words(tables: &[(Table, u64)]) -> String {

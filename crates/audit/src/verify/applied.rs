@@ -11,15 +11,15 @@ use ledger::{
 
 use super::audit::{Audit, STATE_REMEDY, span};
 use super::chain::{Broken, Chain};
-use super::findings::Check;
+use super::findings::AuditCheck;
 use super::rows::Rows;
-use super::tally::{Counted, Tally, differing};
+use super::tally::{EntrySums, TallyEffect, differing};
 
 /// Entries read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 
 /// What of a state matters for comparing it with another lane's.
-pub struct Applied {
+pub struct StateSummary {
     pub place: String,
     /// State hash by log index, the newest few thousand.
     pub hashes: BTreeMap<u64, StateHash>,
@@ -28,10 +28,14 @@ pub struct Applied {
 }
 
 /// Checks a state. Fails where it cannot be read.
-pub fn check(audit: &mut Audit, place: &str, tables: &dyn Tables) -> Result<Applied, TableError> {
+pub fn check(
+    audit: &mut Audit,
+    place: &str,
+    tables: &dyn Tables,
+) -> Result<StateSummary, TableError> {
     let hashes = hashes_at(tables)?;
     let view = StoreView::new(tables);
-    let applied = Applied {
+    let applied = StateSummary {
         place: place.to_owned(),
         hashes,
         epoch: view.store()?.map_or(Epoch::FIRST, |record| record.epoch()),
@@ -48,7 +52,7 @@ pub fn check(audit: &mut Audit, place: &str, tables: &dyn Tables) -> Result<Appl
                 "The state is of store {} ({}), the lane is of store {}. {STATE_REMEDY}",
                 record.store, record.name, audit.store
             );
-            audit.findings.problem(Check::Folders, place, message);
+            audit.findings.problem(AuditCheck::Folders, place, message);
             return Ok(applied);
         }
         Some(_) => {}
@@ -61,7 +65,7 @@ pub fn check(audit: &mut Audit, place: &str, tables: &dyn Tables) -> Result<Appl
         audit,
         place,
         chains: BTreeMap::new(),
-        tally: Tally::default(),
+        tally: EntrySums::default(),
         last: 0,
         gaps: false,
     };
@@ -78,7 +82,7 @@ struct Reading<'a> {
     audit: &'a mut Audit,
     place: &'a str,
     chains: BTreeMap<LaneId, Chain>,
-    tally: Tally,
+    tally: EntrySums,
     /// The last global sequence seen.
     last: u64,
     /// Whether applied entries are missing. What follows from that is not told again.
@@ -86,7 +90,7 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    fn problem(&mut self, check: Check, message: &str) {
+    fn problem(&mut self, check: AuditCheck, message: &str) {
         let message = format!("{message} {STATE_REMEDY}");
         self.audit.findings.problem(check, self.place, message);
     }
@@ -108,9 +112,11 @@ impl Reading<'_> {
                 }
             }
         }
-        self.audit.findings.checked(Check::AppliedEntries, read);
+        self.audit
+            .findings
+            .checked(AuditCheck::AppliedEntries, read);
         let receipts = self.tally.receipts();
-        self.audit.findings.checked(Check::Receipts, receipts);
+        self.audit.findings.checked(AuditCheck::Receipts, receipts);
         Ok(())
     }
 
@@ -132,7 +138,7 @@ impl Reading<'_> {
         self.number(global);
         self.gaps = true;
         self.problem(
-            Check::AppliedEntries,
+            AuditCheck::AppliedEntries,
             &format!("Number {global} of the applied entries cannot be read ({error})."),
         );
         Ok(())
@@ -152,7 +158,7 @@ impl Reading<'_> {
             "{} in the store's order: not there, although later ones were applied.",
             span(from, to)
         );
-        self.problem(Check::AppliedEntries, &message);
+        self.problem(AuditCheck::AppliedEntries, &message);
     }
 
     fn entry(&mut self, global: u64, entry: &Entry) {
@@ -164,14 +170,14 @@ impl Reading<'_> {
             let told = self.gaps && matches!(broken, Broken::Missing { .. });
             if !told {
                 self.audit
-                    .broken(Check::AppliedEntries, self.place, entry.lane, &broken);
+                    .broken(AuditCheck::AppliedEntries, self.place, entry.lane, &broken);
             }
         }
         let counted = self.tally.count(entry);
-        let is_sale = !matches!(counted, Counted::NoSale);
-        if let Counted::Again(id) = counted {
+        let is_sale = !matches!(counted, TallyEffect::NoSale);
+        if let TallyEffect::Again(id) = counted {
             let message = format!("Receipt {id} is counted twice.");
-            self.problem(Check::Receipts, &message);
+            self.problem(AuditCheck::Receipts, &message);
         }
         self.audit.known.see(self.place, entry, is_sale);
     }
@@ -186,7 +192,7 @@ impl Reading<'_> {
                 "{} entries are there; the store has counted {counted}.",
                 self.last
             );
-            self.problem(Check::AppliedEntries, &message);
+            self.problem(AuditCheck::AppliedEntries, &message);
         }
         let store = self.audit.store;
         for lane in lanes {
@@ -202,7 +208,7 @@ impl Reading<'_> {
                     chain.last(),
                     lane.head.next_seq.saturating_sub(1),
                 );
-                self.problem(Check::AppliedEntries, &message);
+                self.problem(AuditCheck::AppliedEntries, &message);
             }
         }
         for lane in std::mem::take(&mut self.chains).into_keys() {
@@ -210,7 +216,7 @@ impl Reading<'_> {
                 "Entries of {} were applied, and it is no lane of this store.",
                 self.audit.name(lane)
             );
-            self.problem(Check::AppliedEntries, &message);
+            self.problem(AuditCheck::AppliedEntries, &message);
         }
         Ok(())
     }
@@ -223,10 +229,10 @@ impl Reading<'_> {
             .collect();
         for (day, lane, what) in differing(&stored, &self.tally.totals) {
             let message = format!("{}, {day}: {what}.", self.audit.name(lane));
-            self.problem(Check::Totals, &message);
+            self.problem(AuditCheck::Totals, &message);
         }
         let findings = &mut self.audit.findings;
-        findings.checked(Check::Totals, stored.len() as u64);
+        findings.checked(AuditCheck::Totals, stored.len() as u64);
         Ok(())
     }
 
@@ -242,7 +248,7 @@ impl Reading<'_> {
         for (item, stock_milli) in counted {
             self.stock_of(&item, 0, Some(stock_milli));
         }
-        self.audit.findings.checked(Check::Stock, figures);
+        self.audit.findings.checked(AuditCheck::Stock, figures);
         Ok(())
     }
 
@@ -253,17 +259,17 @@ impl Reading<'_> {
                 "Item {item}: the stock says {stored_milli}, its sales come to {counted_milli} \
                  (thousandths of its unit)."
             );
-            self.problem(Check::Stock, &message);
+            self.problem(AuditCheck::Stock, &message);
         }
     }
 
-    fn hash(&mut self, tables: &dyn Tables, applied: &Applied) -> Result<(), TableError> {
+    fn hash(&mut self, tables: &dyn Tables, applied: &StateSummary) -> Result<(), TableError> {
         let (stored, computed) = (stored_hash(tables)?, computed_hash(tables)?);
-        self.audit.findings.checked(Check::StateHashes, 1);
+        self.audit.findings.checked(AuditCheck::StateHashes, 1);
         let newest = applied.hashes.last_key_value();
         if stored != computed {
             self.problem(
-                Check::StateHashes,
+                AuditCheck::StateHashes,
                 &format!(
                     "The rows have the hash {computed}, and {stored} was written down: a row was \
                      changed past the store's rules."
@@ -271,7 +277,7 @@ impl Reading<'_> {
             );
         } else if let Some((index, newest)) = newest.filter(|(_, newest)| **newest != stored) {
             self.problem(
-                Check::StateHashes,
+                AuditCheck::StateHashes,
                 &format!("The hash noted at log index {index} is {newest}, the state's {stored}."),
             );
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ledger::{EntryError, LaneId, Seq, StoreId};
 
 use super::chain::Broken;
-use super::findings::{Check, Findings};
+use super::findings::{AuditCheck, Findings};
 use super::known::Known;
 
 /// What to do about a journal that is not what its lane wrote.
@@ -80,10 +80,10 @@ impl Audit {
         self.own.insert(lane, (place.to_owned(), last));
     }
 
-    pub fn broken(&mut self, check: Check, place: &str, lane: LaneId, broken: &Broken) {
+    pub fn broken(&mut self, check: AuditCheck, place: &str, lane: LaneId, broken: &Broken) {
         let remedy = match check {
-            Check::HeadOffice => BOOKS_REMEDY,
-            Check::AppliedEntries => STATE_REMEDY,
+            AuditCheck::HeadOffice => BOOKS_REMEDY,
+            AuditCheck::AppliedEntries => STATE_REMEDY,
             _ => JOURNAL_REMEDY,
         };
         let lane = self.name(lane);
@@ -112,7 +112,7 @@ impl Audit {
     /// Whether each lane's own journal has all that anyone has of it.
     pub fn check_own_journals(&mut self) {
         for (lane, (place, last)) in &self.own {
-            self.findings.checked(Check::JournalsWhole, 1);
+            self.findings.checked(AuditCheck::JournalsWhole, 1);
             let claims = self.claims.get(lane).into_iter().flatten();
             let Some((holder, most)) = claims.max_by_key(|(_, most)| *most) else {
                 continue;
@@ -124,7 +124,8 @@ impl Audit {
                      has it. {JOURNAL_REMEDY}",
                     self.name(*lane)
                 );
-                self.findings.problem(Check::JournalsWhole, place, message);
+                self.findings
+                    .problem(AuditCheck::JournalsWhole, place, message);
             }
         }
     }
@@ -148,7 +149,7 @@ impl Audit {
     /// Tells the differences between holders.
     pub fn check_same_everywhere(&mut self) {
         self.findings
-            .checked(Check::SameEverywhere, self.known.compared());
+            .checked(AuditCheck::SameEverywhere, self.known.compared());
         for difference in self.known.differences() {
             let versions = difference.versions.iter().map(|(hash, places)| {
                 format!("{} ({})", places.join(", "), &hash.to_string()[..12])
@@ -162,7 +163,7 @@ impl Audit {
             );
             let places = versions.collect::<Vec<_>>().join(" and ");
             self.findings
-                .problem(Check::SameEverywhere, &places, message);
+                .problem(AuditCheck::SameEverywhere, &places, message);
         }
     }
 

@@ -12,7 +12,7 @@ const PROBLEMS_LISTED_MAX: usize = 100;
 
 /// The checks, in the order in which they are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Check {
+pub enum AuditCheck {
     Folders,
     Files,
     Chains,
@@ -29,31 +29,31 @@ pub enum Check {
     Signatures,
 }
 
-impl Check {
+impl AuditCheck {
     /// What was checked, as people and programs read it.
     pub fn what(self) -> &'static str {
         match self {
-            Check::Folders => "lane folders of one store",
-            Check::Files => "database files without damage",
-            Check::Chains => "journal entries in unbroken hash chains",
-            Check::SameEverywhere => "entries compared with another holder's",
-            Check::JournalsWhole => "journals that end no earlier than anyone's copy",
-            Check::AppliedEntries => "applied entries without a gap",
-            Check::Receipts => "receipts counted once",
-            Check::Totals => "day totals equal to their receipts",
-            Check::Stock => "stock figures equal to the sales",
-            Check::StateHashes => "state hashes equal to the rows",
-            Check::Agreement => "lanes in agreement on the store's state",
-            Check::HeadOffice => "entries at head office",
-            Check::HeadOfficeTotals => "day totals at head office equal to their receipts",
-            Check::Signatures => "receipts and voided sales signed in unbroken chains",
+            AuditCheck::Folders => "lane folders of one store",
+            AuditCheck::Files => "database files without damage",
+            AuditCheck::Chains => "journal entries in unbroken hash chains",
+            AuditCheck::SameEverywhere => "entries compared with another holder's",
+            AuditCheck::JournalsWhole => "journals that end no earlier than anyone's copy",
+            AuditCheck::AppliedEntries => "applied entries without a gap",
+            AuditCheck::Receipts => "receipts counted once",
+            AuditCheck::Totals => "day totals equal to their receipts",
+            AuditCheck::Stock => "stock figures equal to the sales",
+            AuditCheck::StateHashes => "state hashes equal to the rows",
+            AuditCheck::Agreement => "lanes in agreement on the store's state",
+            AuditCheck::HeadOffice => "entries at head office",
+            AuditCheck::HeadOfficeTotals => "day totals at head office equal to their receipts",
+            AuditCheck::Signatures => "receipts and voided sales signed in unbroken chains",
         }
     }
 }
 
 #[derive(Clone)]
 struct Problem {
-    check: Check,
+    check: AuditCheck,
     place: String,
     message: String,
 }
@@ -61,20 +61,20 @@ struct Problem {
 /// Everything that was checked, and what came of it.
 #[derive(Default)]
 pub struct Findings {
-    counts: BTreeMap<Check, u64>,
+    counts: BTreeMap<AuditCheck, u64>,
     problems: Vec<Problem>,
     /// How many problems each check has, listed or not.
-    found: BTreeMap<Check, usize>,
+    found: BTreeMap<AuditCheck, usize>,
     notes: Vec<String>,
 }
 
 impl Findings {
     /// Says that `n` more things were checked, with whatever outcome.
-    pub fn checked(&mut self, check: Check, n: u64) {
+    pub fn checked(&mut self, check: AuditCheck, n: u64) {
         *self.counts.entry(check).or_default() += n;
     }
 
-    pub fn problem(&mut self, check: Check, place: &str, message: impl Into<String>) {
+    pub fn problem(&mut self, check: AuditCheck, place: &str, message: impl Into<String>) {
         // What went wrong was looked at.
         self.counts.entry(check).or_default();
         let found = self.found.entry(check).or_default();

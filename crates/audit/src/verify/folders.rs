@@ -8,7 +8,7 @@ use lane::{Identity, LANE_FILE};
 use ledger::StoreId;
 use storage::check_databases;
 
-use super::findings::{Check, Findings};
+use super::findings::{AuditCheck, Findings};
 
 /// The file that is there once a lane has been started, even if its databases are gone since.
 const STARTED_FILE: &str = "journal.db.status";
@@ -45,10 +45,12 @@ pub fn of_one_store(
 ) -> (Option<StoreId>, Vec<(PathBuf, Identity)>) {
     let mut identities = Vec::new();
     for dir in dirs {
-        findings.checked(Check::Folders, 1);
+        findings.checked(AuditCheck::Folders, 1);
         match identity(dir) {
             Ok(identity) => identities.push((dir.clone(), identity)),
-            Err(reason) => findings.problem(Check::Folders, &dir.display().to_string(), reason),
+            Err(reason) => {
+                findings.problem(AuditCheck::Folders, &dir.display().to_string(), reason)
+            }
         }
     }
     let store = most_named(&identities);
@@ -62,14 +64,14 @@ pub fn of_one_store(
                  verify one store at a time.",
                 identity.store, identity.store_name
             );
-            findings.problem(Check::Folders, &place, message);
+            findings.problem(AuditCheck::Folders, &place, message);
         } else if let Some((twin, _)) = twin {
             let message = format!(
                 "This is the same lane as in {}. It was left out: name each lane once, and never \
                  run a copied folder.",
                 twin.display()
             );
-            findings.problem(Check::Folders, &place, message);
+            findings.problem(AuditCheck::Folders, &place, message);
         } else {
             kept.push((path, identity));
         }
@@ -116,13 +118,13 @@ pub fn check_files(
         state_is_whole: true,
     };
     for (file, checked) in check_databases(&folder.path) {
-        findings.checked(Check::Files, 1);
+        findings.checked(AuditCheck::Files, 1);
         let Err(error) = checked else {
             continue;
         };
         let place = folder.path.join(file).display().to_string();
         let message = format!("{error}. What it holds was not checked.");
-        findings.problem(Check::Files, &place, message);
+        findings.problem(AuditCheck::Files, &place, message);
         match file {
             JOURNAL_FILE => folder.journal_is_whole = false,
             STATE_FILE => folder.state_is_whole = false,

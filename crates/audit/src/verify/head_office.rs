@@ -14,7 +14,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::runtime::Runtime;
 
-use super::tally::Totals;
+use super::tally::TotalsByDay;
 
 /// How long head office may take for one answer.
 const ANSWER_MAX: Duration = Duration::from_secs(30);
@@ -42,9 +42,9 @@ struct Address {
 
 /// What head office says of one store, as of one moment.
 #[derive(Default)]
-pub struct Books {
+pub struct HqAccount {
     pub lanes: BTreeMap<LaneId, LaneSummary>,
-    pub totals: Totals,
+    pub totals: TotalsByDay,
     pub set_aside: Vec<SetAsideEntry>,
 }
 
@@ -84,12 +84,12 @@ impl HeadOffice {
     }
 
     /// What it holds of a store now. A store it never heard of has empty books.
-    pub fn books(&self, store: StoreId) -> anyhow::Result<Books> {
+    pub fn books(&self, store: StoreId) -> anyhow::Result<HqAccount> {
         match &self.at {
             At::Folder(folder) => {
                 // One moment: the books are opened anew each time, in one transaction.
                 let hq = OfflineHq::open(folder)?;
-                Ok(Books {
+                Ok(HqAccount {
                     lanes: lanes_of(hq.stores()?, store),
                     totals: by_day(hq.totals(&TotalsFilter {
                         store: Some(store),
@@ -139,7 +139,7 @@ fn lanes_of(stores: Vec<StoreSummary>, store: StoreId) -> BTreeMap<LaneId, LaneS
     lanes.into_iter().map(|lane| (lane.lane, lane)).collect()
 }
 
-fn by_day(rows: Vec<TotalRow>) -> Totals {
+fn by_day(rows: Vec<TotalRow>) -> TotalsByDay {
     // A day on which nothing could be counted is no day.
     rows.into_iter()
         .filter(|row| row.total.receipts > 0)
@@ -163,7 +163,7 @@ struct SetAside {
 }
 
 impl Address {
-    fn books(&self, store: StoreId) -> anyhow::Result<Books> {
+    fn books(&self, store: StoreId) -> anyhow::Result<HqAccount> {
         for _ in 0..TRIES_MAX {
             let before: Stores = self.get("/v1/stores")?;
             let totals: TotalRows = self.get(&format!("/v1/totals?store={store}"))?;
@@ -172,7 +172,7 @@ impl Address {
             // Three answers are one moment if nothing came in between.
             if lanes == lanes_of(after.stores, store) {
                 let aside: SetAside = self.get(&format!("/v1/set-aside?store={store}"))?;
-                return Ok(Books {
+                return Ok(HqAccount {
                     lanes,
                     totals: by_day(totals.totals),
                     set_aside: aside.set_aside,

@@ -5,8 +5,8 @@ use storage::{OfflineJournal, StorageError};
 
 use super::audit::Audit;
 use super::chain::Chain;
-use super::findings::Check;
-use super::signatures::Signatures;
+use super::findings::AuditCheck;
+use super::signatures::SignatureAudit;
 use super::tally::receipt;
 
 /// Entries read at a time, and their bytes.
@@ -52,7 +52,7 @@ fn chain(
 ) -> Result<u64, StorageError> {
     let mut chain = Chain::new(audit.store);
     let applied = audit.applied(lane);
-    let mut signatures = Signatures::default();
+    let mut signatures = SignatureAudit::default();
     let mut read = 0;
     loop {
         let page = journal.read(lane, chain.head().next_seq, PAGE_ENTRIES, PAGE_BYTES)?;
@@ -62,21 +62,23 @@ fn chain(
         read += page.len() as u64;
         for entry in &page {
             for broken in chain.follow(entry) {
-                audit.broken(Check::Chains, place, lane, &broken);
+                audit.broken(AuditCheck::Chains, place, lane, &broken);
             }
             if let Some(message) = signatures.follow(entry) {
                 let message = format!("{}: {message}", audit.name(lane));
-                audit.findings.problem(Check::Signatures, place, message);
+                audit
+                    .findings
+                    .problem(AuditCheck::Signatures, place, message);
             }
             // The state has told of all sales up to here.
             let is_sale = entry.seq > applied && matches!(receipt(entry), Ok(Some(_)));
             audit.known.see(place, entry, is_sale);
         }
     }
-    audit.findings.checked(Check::Chains, read);
+    audit.findings.checked(AuditCheck::Chains, read);
     if signatures.checked() > 0 {
         let checked = signatures.checked();
-        audit.findings.checked(Check::Signatures, checked);
+        audit.findings.checked(AuditCheck::Signatures, checked);
     }
     if lane == own && signatures.due() > 0 {
         let (name, due) = (audit.name(lane), signatures.due());

@@ -9,7 +9,7 @@ use sale::{Event, Signed, Signing};
 
 /// Follows the chain of one lane from the first entry of its journal.
 #[derive(Default)]
-pub struct Signatures {
+pub struct SignatureAudit {
     /// The public key of the device that signs; none while nothing is signed.
     key: Option<String>,
     last: Option<Box<Signed>>,
@@ -18,7 +18,7 @@ pub struct Signatures {
     checked: u64,
 }
 
-impl Signatures {
+impl SignatureAudit {
     /// Takes the next entry and tells what is wrong with its signature.
     pub fn follow(&mut self, entry: &Entry) -> Option<String> {
         // What cannot be read is told of with the chain of the journal.

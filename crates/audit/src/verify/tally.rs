@@ -8,7 +8,7 @@ use money::Money;
 use sale::{BusinessDay, Event, Receipt};
 
 /// Totals by business day and lane.
-pub type Totals = BTreeMap<(BusinessDay, LaneId), DayTotal>;
+pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
 
 /// The receipt in an entry, if it is a sale's.
 pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
@@ -31,8 +31,8 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
 
 /// Sums over entries.
 #[derive(Default)]
-pub struct Tally {
-    pub totals: Totals,
+pub struct EntrySums {
+    pub totals: TotalsByDay,
     /// What was moved, in thousandths of the item's unit; negative: what left stock.
     pub stock_milli: BTreeMap<ItemId, i64>,
     receipts: BTreeSet<String>,
@@ -43,31 +43,31 @@ pub struct Tally {
 }
 
 /// What an entry was to the tally.
-pub enum Counted {
+pub enum TallyEffect {
     NoSale,
     Sale,
     /// A receipt of this number has been counted before.
     Again(String),
 }
 
-impl Tally {
-    pub fn count(&mut self, entry: &Entry) -> Counted {
+impl EntrySums {
+    pub fn count(&mut self, entry: &Entry) -> TallyEffect {
         let event = match event(entry) {
             Ok(Some(event)) => event,
-            Ok(None) => return Counted::NoSale,
+            Ok(None) => return TallyEffect::NoSale,
             Err(_) => {
                 self.unreadable += 1;
-                return Counted::NoSale;
+                return TallyEffect::NoSale;
             }
         };
         self.move_stock(&event);
         let Event::Completed { receipt, .. } = event else {
-            return Counted::NoSale;
+            return TallyEffect::NoSale;
         };
         self.add(entry.lane, &receipt);
         match self.receipts.insert(receipt.id.clone()) {
-            true => Counted::Sale,
-            false => Counted::Again(receipt.id),
+            true => TallyEffect::Sale,
+            false => TallyEffect::Again(receipt.id),
         }
     }
 
@@ -99,7 +99,10 @@ impl Tally {
 }
 
 /// Where stored totals are not what they should be: the day, the lane, and both in words.
-pub fn differing(stored: &Totals, counted: &Totals) -> Vec<(BusinessDay, LaneId, String)> {
+pub fn differing(
+    stored: &TotalsByDay,
+    counted: &TotalsByDay,
+) -> Vec<(BusinessDay, LaneId, String)> {
     let keys: BTreeSet<_> = stored.keys().chain(counted.keys()).collect();
     keys.into_iter()
         .filter(|key| stored.get(key) != counted.get(key))

@@ -9,9 +9,9 @@ use ledger::{LaneId, Seq};
 
 use super::audit::{Audit, BOOKS_REMEDY, span};
 use super::chain::{Broken, Chain};
-use super::findings::Check;
-use super::head_office::{Books, HeadOffice};
-use super::tally::{Counted, Tally, differing};
+use super::findings::AuditCheck;
+use super::head_office::{HeadOffice, HqAccount};
+use super::tally::{EntrySums, TallyEffect, differing};
 
 /// How long a running store may take to bring head office another entry.
 const STILL_MAX: Duration = Duration::from_secs(10);
@@ -21,7 +21,7 @@ const LOOK_AGAIN_AFTER: Duration = Duration::from_millis(200);
 
 /// Whether lanes are running that may bring head office what it lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Store {
+pub enum StoreActivity {
     Running,
     Stopped,
 }
@@ -36,12 +36,12 @@ pub fn note_heads(audit: &mut Audit, hq: &HeadOffice) -> anyhow::Result<()> {
 }
 
 /// Compares head office with everything that was read of the journals.
-pub fn check(audit: &mut Audit, hq: &HeadOffice, store: Store) -> anyhow::Result<()> {
+pub fn check(audit: &mut Audit, hq: &HeadOffice, store: StoreActivity) -> anyhow::Result<()> {
     let mut reading = Reading {
         audit,
         hq,
         chains: BTreeMap::new(),
-        tally: Tally::default(),
+        tally: EntrySums::default(),
         read: 0,
     };
     let books = reading.read_until_complete(store)?;
@@ -53,17 +53,17 @@ struct Reading<'a> {
     audit: &'a mut Audit,
     hq: &'a HeadOffice,
     chains: BTreeMap<LaneId, Chain>,
-    tally: Tally,
+    tally: EntrySums,
     read: u64,
 }
 
 impl Reading<'_> {
-    fn problem(&mut self, check: Check, message: String) {
+    fn problem(&mut self, check: AuditCheck, message: String) {
         self.audit.findings.problem(check, self.hq.name(), message);
     }
 
     /// Reads on until nothing is missing, or a running store has had its time to bring it.
-    fn read_until_complete(&mut self, store: Store) -> anyhow::Result<Books> {
+    fn read_until_complete(&mut self, store: StoreActivity) -> anyhow::Result<HqAccount> {
         let began = Instant::now();
         let mut moved = Instant::now();
         loop {
@@ -76,7 +76,7 @@ impl Reading<'_> {
                 moved = Instant::now();
             }
             let waited = moved.elapsed() >= STILL_MAX || began.elapsed() >= WAIT_MAX;
-            if store == Store::Stopped || waited || self.missing(&books).is_empty() {
+            if store == StoreActivity::Stopped || waited || self.missing(&books).is_empty() {
                 return Ok(books);
             }
             std::thread::sleep(LOOK_AGAIN_AFTER);
@@ -112,7 +112,7 @@ impl Reading<'_> {
 
     fn broken(&mut self, lane: LaneId, broken: &Broken) {
         self.audit
-            .broken(Check::HeadOffice, self.hq.name(), lane, broken);
+            .broken(AuditCheck::HeadOffice, self.hq.name(), lane, broken);
     }
 
     fn entry(&mut self, lane: LaneId, held: &HeldEntry) {
@@ -132,19 +132,19 @@ impl Reading<'_> {
                 self.audit.name(lane),
                 held.hash,
             );
-            self.problem(Check::HeadOffice, message);
+            self.problem(AuditCheck::HeadOffice, message);
         }
         let counted = self.tally.count(&entry);
-        let is_sale = !matches!(counted, Counted::NoSale);
-        if let Counted::Again(id) = counted {
+        let is_sale = !matches!(counted, TallyEffect::NoSale);
+        if let TallyEffect::Again(id) = counted {
             let message = format!("Receipt {id} is there twice. {BOOKS_REMEDY}");
-            self.problem(Check::Receipts, message);
+            self.problem(AuditCheck::Receipts, message);
         }
         self.audit.known.see(self.hq.name(), &entry, is_sale);
     }
 
     /// What is known of the lanes and has not come to head office: the last entry there, by lane.
-    fn missing(&self, books: &Books) -> Vec<(LaneId, Seq)> {
+    fn missing(&self, books: &HqAccount) -> Vec<(LaneId, Seq)> {
         let known = &self.audit.known;
         let held = |lane: &LaneId| books.lanes.get(lane).map_or(0, |summary| summary.entries);
         known
@@ -154,8 +154,10 @@ impl Reading<'_> {
             .collect()
     }
 
-    fn finish(mut self, books: &Books) {
-        self.audit.findings.checked(Check::HeadOffice, self.read);
+    fn finish(mut self, books: &HqAccount) {
+        self.audit
+            .findings
+            .checked(AuditCheck::HeadOffice, self.read);
         for (lane, held) in self.missing(books) {
             let (entries, sales) = self.audit.known.behind(lane, held);
             let message = format!(
@@ -164,7 +166,7 @@ impl Reading<'_> {
                 span(held + 1, self.audit.known.last(lane)),
                 self.audit.name(lane),
             );
-            self.problem(Check::HeadOffice, message);
+            self.problem(AuditCheck::HeadOffice, message);
         }
         self.ends(books);
         self.totals(books);
@@ -172,7 +174,7 @@ impl Reading<'_> {
     }
 
     /// Whether each chain ends as head office says, and whether someone was asked who knows it.
-    fn ends(&mut self, books: &Books) {
+    fn ends(&mut self, books: &HqAccount) {
         for (lane, summary) in &books.lanes {
             self.audit.number(*lane, summary.number);
             let chain = self.chains.get(lane);
@@ -187,21 +189,21 @@ impl Reading<'_> {
                      {BOOKS_REMEDY}",
                     self.audit.name(*lane)
                 );
-                self.problem(Check::HeadOffice, message);
+                self.problem(AuditCheck::HeadOffice, message);
             }
         }
     }
 
-    fn totals(&mut self, books: &Books) {
+    fn totals(&mut self, books: &HqAccount) {
         let findings = &mut self.audit.findings;
-        findings.checked(Check::HeadOfficeTotals, books.totals.len() as u64);
+        findings.checked(AuditCheck::HeadOfficeTotals, books.totals.len() as u64);
         for (day, lane, what) in differing(&books.totals, &self.tally.totals) {
             let message = format!("{}, {day}: {what}. {BOOKS_REMEDY}", self.audit.name(lane));
-            self.problem(Check::HeadOfficeTotals, message);
+            self.problem(AuditCheck::HeadOfficeTotals, message);
         }
     }
 
-    fn set_aside(&mut self, books: &Books) {
+    fn set_aside(&mut self, books: &HqAccount) {
         for aside in &books.set_aside {
             let what = format!(
                 "Entry {} of {} was set aside: {}.",
@@ -216,7 +218,7 @@ impl Reading<'_> {
                     .note(format!("{}: {what}", self.hq.name())),
                 false => {
                     let message = format!("{what} It is kept there and is in no total.");
-                    self.problem(Check::HeadOffice, message);
+                    self.problem(AuditCheck::HeadOffice, message);
                 }
             }
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::Done;
-use baskets::{Basket, Ring};
+use baskets::{Ring, ShoppingTrip};
 use catalog::{CustomerId, EmployeeId, Role};
 use money::{Currency, Money};
 use sale::{Cart, CartId, Command, Event, Pin, Receipt, Refusal, Register};
@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use super::crew::RobotReport;
 use super::patience::{PatientLane, Trouble};
-use super::work::{Aside, Job, Work};
+use super::work::{Aside, RobotJob, Work};
 use crate::sample::{self, Person};
 
 /// How long to wait for a person to finish a sale on the robot's lane before looking again.
@@ -63,7 +63,7 @@ impl Pace {
 
 /// A robot and where it works.
 #[derive(Clone, Debug)]
-pub struct Cashier {
+pub struct RobotCashier {
     /// The lane's data folder.
     pub folder: PathBuf,
     /// The folder's name, under which the robot's progress is kept.
@@ -101,7 +101,7 @@ pub(super) struct Rung {
     pub gross: Money,
 }
 
-impl Cashier {
+impl RobotCashier {
     /// Works until nothing is left to take, or it is asked to stop.
     pub async fn work(self, work: Arc<Work>, stop: watch::Receiver<bool>) -> RobotReport {
         let mut at = AtLane {
@@ -150,7 +150,7 @@ impl Cashier {
 
 pub(super) struct AtLane<'a> {
     pub lane: PatientLane,
-    cashier: &'a Cashier,
+    cashier: &'a RobotCashier,
     work: &'a Work,
     pub report: RobotReport,
     /// The store's.
@@ -165,9 +165,9 @@ pub(super) struct AtLane<'a> {
 
 impl AtLane<'_> {
     /// Rings a basket up to its receipt, beginning anew where a person took the cart away.
-    async fn ring_up(&mut self, job: Job) -> Result<(), String> {
+    async fn ring_up(&mut self, job: RobotJob) -> Result<(), String> {
         let work = self.work;
-        let Job {
+        let RobotJob {
             basket,
             mut attempt,
             begun,
@@ -206,7 +206,7 @@ impl AtLane<'_> {
         }
     }
 
-    fn note(&mut self, basket: &Basket, rung: &Rung) {
+    fn note(&mut self, basket: &ShoppingTrip, rung: &Rung) {
         self.report.baskets += 1;
         self.report.lines += rung.lines;
         self.report.gross_minor += rung.gross.minor();
@@ -269,7 +269,7 @@ impl AtLane<'_> {
 
     /// Whether what an earlier robot began can be gone on with under the same command ids: its cart
     /// is open, or its receipt is printed, or nothing of it was carried out.
-    async fn goes_on(&mut self, basket: &Basket, attempt: u32) -> Result<bool, Trouble> {
+    async fn goes_on(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<bool, Trouble> {
         let register = self.lane.view().await?.register;
         if register
             .cart
@@ -298,7 +298,11 @@ impl AtLane<'_> {
     }
 
     /// Rings a basket up; gives nothing where it was put aside.
-    async fn attempt(&mut self, basket: &Basket, attempt: u32) -> Result<Option<Rung>, Broken> {
+    async fn attempt(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<Option<Rung>, Broken> {
         self.wait_for_own_turn(basket).await?;
         if self.cashier.keeps_drawer {
             self.tend_drawer(basket, attempt).await?;
@@ -325,7 +329,7 @@ impl AtLane<'_> {
     }
 
     /// Waits until no other cart is open and the robot or an equal is signed in.
-    async fn wait_for_own_turn(&mut self, basket: &Basket) -> Result<(), Trouble> {
+    async fn wait_for_own_turn(&mut self, basket: &ShoppingTrip) -> Result<(), Trouble> {
         loop {
             let view = self.lane.view().await?;
             self.currency = view.currency;
@@ -388,7 +392,7 @@ impl AtLane<'_> {
     /// Carries out one step of an attempt, once, with somebody's leave where it needs that.
     pub(super) async fn step(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         step: &str,
         command: Command,
@@ -420,7 +424,7 @@ impl AtLane<'_> {
     /// A step without which the basket is still worth ringing up.
     async fn optional(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         step: &str,
         command: Command,
@@ -440,7 +444,7 @@ impl AtLane<'_> {
         }
     }
 
-    async fn open(&mut self, basket: &Basket, attempt: u32) -> Result<CartId, Broken> {
+    async fn open(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<CartId, Broken> {
         let open = Command::OpenCart {
             reference: Some(basket.id.clone()),
         };
@@ -468,7 +472,7 @@ impl AtLane<'_> {
 
     async fn ring(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         cart: CartId,
         place: usize,
@@ -607,7 +611,7 @@ fn told(
     Some(told)
 }
 
-fn belongs(cart: &Cart, basket: &Basket) -> bool {
+fn belongs(cart: &Cart, basket: &ShoppingTrip) -> bool {
     cart.reference.as_deref() == Some(basket.id.as_str())
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::cashier::Cashier;
+use super::cashier::RobotCashier;
 use super::work::Work;
 
 /// Problems kept for the report; more are only counted.
@@ -65,7 +65,7 @@ pub struct Crew {
 
 impl Crew {
     /// Sets robots to work.
-    pub fn start(cashiers: Vec<Cashier>, work: &Arc<Work>) -> Crew {
+    pub fn start(cashiers: Vec<RobotCashier>, work: &Arc<Work>) -> Crew {
         let (stop, stopping) = watch::channel(false);
         let mut robots = JoinSet::new();
         for cashier in cashiers {

@@ -2,7 +2,7 @@
 //!
 //! The same items and the same number give the same basket, on every machine.
 
-use baskets::{Amount, Basket, BasketLine, Habit};
+use baskets::{Habit, LineAmount, ShoppingTrip, TripLine};
 use catalog::{Customer, EmbeddedLayout, Embeds, Gtin, Item, ItemCode, Selling};
 use money::{Money, Quantity, Rounding};
 
@@ -53,20 +53,20 @@ impl Shoppers {
     }
 
     /// The basket of shopper `number`, from 1.
-    pub fn basket(&self, number: u64) -> Basket {
+    pub fn basket(&self, number: u64) -> ShoppingTrip {
         let mut dice = Dice(self.seed ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         // Two throws: many small baskets, few large ones.
         let lines = 1 + dice.up_to(LINES_MAX).min(dice.up_to(LINES_MAX));
         let customer = self.customer(&mut dice);
-        let mut lines: Vec<BasketLine> = (0..lines).map(|_| self.line(&mut dice)).collect();
+        let mut lines: Vec<TripLine> = (0..lines).map(|_| self.line(&mut dice)).collect();
         if let (0, Some(code)) = (dice.up_to(GIFT_CARD_ONE_IN), &self.gift_card) {
-            lines.push(BasketLine {
+            lines.push(TripLine {
                 code: code.clone(),
-                quantity: Amount::Pieces(1),
+                quantity: LineAmount::Pieces(1),
                 extended: None,
             });
         }
-        Basket {
+        ShoppingTrip {
             id: Shoppers::id(number),
             customer: customer.map(|known| known.id.0.clone()),
             lines,
@@ -96,22 +96,23 @@ impl Shoppers {
         id.strip_prefix("robot-")?.parse().ok()
     }
 
-    fn line(&self, dice: &mut Dice) -> BasketLine {
+    fn line(&self, dice: &mut Dice) -> TripLine {
         let item = match dice.up_to(SPECIAL_ONE_IN) {
             0 if !self.special.is_empty() => dice.choose(&self.special),
             _ => dice.choose(&self.items),
         };
         let grams = dice.within(GRAMS);
         let (code, quantity) = match item.codes.iter().find(|code| is_label(code)) {
-            Some(ItemCode::Embedded(number)) => {
-                (label(*number, label_price(item, grams)), Amount::OnTheLabel)
-            }
+            Some(ItemCode::Embedded(number)) => (
+                label(*number, label_price(item, grams)),
+                LineAmount::OnTheLabel,
+            ),
             _ if item.sold_by.is_weight() => {
                 let weight = format!("{}.{:03}", grams / 1000, grams % 1000);
-                (code_of(item), Amount::Weighed(weight))
+                (code_of(item), LineAmount::Weighed(weight))
             }
             _ if has_number(&item.selling) || item.selling.fee => {
-                (code_of(item), Amount::Pieces(1))
+                (code_of(item), LineAmount::Pieces(1))
             }
             // Most things are bought singly; what is bought in twos and more meets the offers.
             _ => {
@@ -123,11 +124,11 @@ impl Shoppers {
                 };
                 (
                     code_of(item),
-                    Amount::Pieces(u32::try_from(pieces).unwrap_or(1)),
+                    LineAmount::Pieces(u32::try_from(pieces).unwrap_or(1)),
                 )
             }
         };
-        BasketLine {
+        TripLine {
             code,
             quantity,
             extended: None,
@@ -249,7 +250,7 @@ mod tests {
 
     #[test]
     fn a_number_and_a_seed_make_a_basket() {
-        let baskets = |seed: u64| -> Vec<Basket> {
+        let baskets = |seed: u64| -> Vec<ShoppingTrip> {
             let shoppers = shoppers(seed);
             (1..=50).map(|n| shoppers.basket(n)).collect()
         };
@@ -263,13 +264,13 @@ mod tests {
     #[test]
     fn every_kind_of_line_is_bought() {
         let shoppers = shoppers(1);
-        let baskets: Vec<Basket> = (1..=300).map(|n| shoppers.basket(n)).collect();
+        let baskets: Vec<ShoppingTrip> = (1..=300).map(|n| shoppers.basket(n)).collect();
         let lines = || baskets.iter().flat_map(|basket| &basket.lines);
-        let has = |what: &dyn Fn(&Amount) -> bool| lines().any(|line| what(&line.quantity));
-        assert!(has(&|amount| matches!(amount, Amount::Pieces(1))));
-        assert!(has(&|amount| matches!(amount, Amount::Pieces(2..))));
-        assert!(has(&|amount| matches!(amount, Amount::Weighed(_))));
-        assert!(has(&|amount| matches!(amount, Amount::OnTheLabel)));
+        let has = |what: &dyn Fn(&LineAmount) -> bool| lines().any(|line| what(&line.quantity));
+        assert!(has(&|amount| matches!(amount, LineAmount::Pieces(1))));
+        assert!(has(&|amount| matches!(amount, LineAmount::Pieces(2..))));
+        assert!(has(&|amount| matches!(amount, LineAmount::Weighed(_))));
+        assert!(has(&|amount| matches!(amount, LineAmount::OnTheLabel)));
         assert!(baskets.iter().any(|basket| basket.customer.is_some()));
         assert!(baskets.iter().any(|basket| basket.customer.is_none()));
         let habits: std::collections::BTreeSet<Habit> =

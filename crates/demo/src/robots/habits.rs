@@ -3,7 +3,7 @@
 //! Whatever of it the lane refuses is left out, such as bringing back what is not taken back.
 
 use api::Done;
-use baskets::{Basket, Habit};
+use baskets::{Habit, ShoppingTrip};
 use money::Money;
 use sale::{Command, Event, Receipt};
 
@@ -18,7 +18,7 @@ impl AtLane<'_> {
     /// What happens once everything is rung up; gives the number of the slip where the sale was put aside.
     pub(super) async fn before_paying(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         lines: &[u32],
     ) -> Result<Option<String>, Broken> {
@@ -44,7 +44,7 @@ impl AtLane<'_> {
     }
 
     /// Hands an empty in of the first thing that has a deposit.
-    async fn bring_empties(&mut self, basket: &Basket, attempt: u32) -> Result<(), Broken> {
+    async fn bring_empties(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<(), Broken> {
         for (place, line) in basket.lines.iter().enumerate() {
             let empties = Command::ReturnEmpties {
                 code: line.code.clone(),
@@ -60,7 +60,11 @@ impl AtLane<'_> {
     }
 
     /// Forgot something, and lets the next one go first; gives the number of the slip.
-    async fn set_aside(&mut self, basket: &Basket, attempt: u32) -> Result<Option<String>, Broken> {
+    async fn set_aside(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<Option<String>, Broken> {
         let aside = self.tried(basket, attempt, "aside", Command::Suspend);
         let done = aside.await?;
         let events = done.into_iter().flat_map(|done| done.events);
@@ -74,7 +78,7 @@ impl AtLane<'_> {
     /// Brings the first thing back; gives what the second receipt comes to.
     pub(super) async fn after_paying(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         receipt: &Receipt,
     ) -> Result<Option<Money>, Broken> {
@@ -112,7 +116,7 @@ impl AtLane<'_> {
     /// A step that the lane may refuse.
     pub(super) async fn tried(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         step: &str,
         command: Command,

@@ -18,8 +18,8 @@ mod progress;
 mod till;
 mod work;
 
-pub use cashier::{Cashier, Pace};
+pub use cashier::{Pace, RobotCashier};
 pub use crew::{Crew, RobotReport};
 pub use generate::Shoppers;
-pub use progress::{Begin, Progress};
-pub use work::{Source, Work};
+pub use progress::{Begin, ProgressFile};
+pub use work::{BasketSource, Work};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use baskets::{Basket, Habit};
+use baskets::{Habit, ShoppingTrip};
 use money::{Currency, Money};
 use sale::{CartId, Command, PayWith, Receipt, Refusal};
 
@@ -20,7 +20,7 @@ impl AtLane<'_> {
     /// Takes what the open sale costs, up to its receipt and what happens after it.
     pub(super) async fn pay(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         cart: CartId,
     ) -> Result<Rung, Broken> {
@@ -43,7 +43,7 @@ impl AtLane<'_> {
     /// Takes all or a part with other tenders than cash; gives the receipt where that was all.
     async fn pay_otherwise(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, Broken> {
@@ -74,7 +74,7 @@ impl AtLane<'_> {
 
     async fn pay_by_card(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, Broken> {
@@ -101,7 +101,7 @@ impl AtLane<'_> {
     /// Waits until the terminal has said what became of a card.
     pub(super) async fn card_is_done(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<(), Broken> {
         let mut doubts = 0;
@@ -120,7 +120,7 @@ impl AtLane<'_> {
     /// Takes what is still due in cash; `None` where there is nothing to pay for.
     async fn pay_in_cash(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, Broken> {
@@ -151,7 +151,7 @@ impl AtLane<'_> {
         }
     }
 
-    async fn give_up(&mut self, basket: &Basket, attempt: u32) -> Result<Rung, Broken> {
+    async fn give_up(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<Rung, Broken> {
         let void = Command::VoidCart {
             reason: "nothing in it could be sold".to_owned(),
         };

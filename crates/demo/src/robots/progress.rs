@@ -41,7 +41,7 @@ pub struct Pending {
 
 /// The file and what it says.
 #[derive(Debug)]
-pub struct Progress {
+pub struct ProgressFile {
     file: File,
     begin: Option<Begin>,
     /// By the lane's folder name: a robot has one basket at a time.
@@ -50,9 +50,9 @@ pub struct Progress {
     done: usize,
 }
 
-impl Progress {
+impl ProgressFile {
     /// Opens the file, made where there is none.
-    pub fn open(path: &Path) -> std::io::Result<Progress> {
+    pub fn open(path: &Path) -> std::io::Result<ProgressFile> {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder)?;
         }
@@ -63,7 +63,7 @@ impl Progress {
             .open(path)?;
         let mut text = String::new();
         file.read_to_string(&mut text)?;
-        let mut progress = Progress {
+        let mut progress = ProgressFile {
             file,
             begin: None,
             pending: BTreeMap::new(),
@@ -163,7 +163,7 @@ mod tests {
     fn what_was_noted_is_there_again() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("robots/a.jsonl");
-        let mut first = Progress::open(&path).unwrap();
+        let mut first = ProgressFile::open(&path).unwrap();
         assert_eq!(first.begin(), None);
         let begin = Begin {
             lanes_gross: 12,
@@ -177,7 +177,7 @@ mod tests {
         first.note_taken("b3", "lane-1", 2).unwrap();
         drop(first);
 
-        let again = Progress::open(&path).unwrap();
+        let again = ProgressFile::open(&path).unwrap();
         assert_eq!(again.begin(), Some(begin));
         assert_eq!(again.done(), 1);
         assert_eq!(again.taken().collect::<Vec<_>>(), ["b1", "b2", "b3"]);
@@ -191,17 +191,17 @@ mod tests {
     fn a_line_cut_off_is_left_out_and_the_next_is_not_lost() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a.jsonl");
-        let mut progress = Progress::open(&path).unwrap();
+        let mut progress = ProgressFile::open(&path).unwrap();
         progress.note_taken("b1", "lane-1", 1).unwrap();
         drop(progress);
         let mut text = std::fs::read_to_string(&path).unwrap();
         text.push_str("{\"done\":{\"bas");
         std::fs::write(&path, text).unwrap();
 
-        let mut progress = Progress::open(&path).unwrap();
+        let mut progress = ProgressFile::open(&path).unwrap();
         assert_eq!(progress.done(), 0);
         progress.note_done("b1").unwrap();
         drop(progress);
-        assert_eq!(Progress::open(&path).unwrap().done(), 1);
+        assert_eq!(ProgressFile::open(&path).unwrap().done(), 1);
     }
 }

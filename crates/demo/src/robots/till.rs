@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use baskets::Basket;
+use baskets::ShoppingTrip;
 use money::{Currency, Money};
 use sale::{Command, CountedCash, Event, Receipt, evolve};
 
@@ -25,7 +25,7 @@ impl AtLane<'_> {
     /// Opens the drawer where none is open, and takes notes to the safe where there are many.
     pub(super) async fn tend_drawer(
         &mut self,
-        basket: &Basket,
+        basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<(), Broken> {
         let digits = self.currency.minor_digits();

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, PoisonError};
 
-use baskets::Basket;
+use baskets::ShoppingTrip;
 
 use super::generate::Shoppers;
-use super::progress::Progress;
+use super::progress::ProgressFile;
 
 /// How often a robot passes a sale by that it put aside itself, so that another one takes it up.
 const OWN_PASSED_BY: u32 = 2;
@@ -14,17 +14,17 @@ const OWN_PASSED_BY: u32 = 2;
 const UNKNOWN_MAX: u32 = 20;
 
 /// Where baskets come from.
-pub enum Source {
+pub enum BasketSource {
     /// Each of these once.
-    Given(Vec<Basket>),
+    Given(Vec<ShoppingTrip>),
     /// One shopper after the other, without end.
     MadeUp(Shoppers),
 }
 
 /// A basket for one robot.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Job {
-    pub basket: Basket,
+pub struct RobotJob {
+    pub basket: ShoppingTrip,
     /// From 1.
     pub attempt: u32,
     /// Some of it may have been rung up by an earlier robot.
@@ -34,7 +34,7 @@ pub struct Job {
 /// A sale that a robot put aside.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Aside {
-    pub basket: Basket,
+    pub basket: ShoppingTrip,
     pub attempt: u32,
     /// The number of its slip.
     pub slip: String,
@@ -45,7 +45,7 @@ pub struct Aside {
 }
 
 impl Aside {
-    pub fn new(basket: &Basket, attempt: u32, slip: String, lane: &str) -> Aside {
+    pub fn new(basket: &ShoppingTrip, attempt: u32, slip: String, lane: &str) -> Aside {
         Aside {
             basket: basket.clone(),
             attempt,
@@ -64,14 +64,14 @@ pub struct Work {
 
 struct State {
     source: Baskets,
-    progress: Progress,
+    progress: ProgressFile,
     /// Sales that were put aside, the oldest first. What is here when the robots end waits for a person.
     aside: VecDeque<Aside>,
 }
 
 enum Baskets {
     Given {
-        baskets: BTreeMap<String, Basket>,
+        baskets: BTreeMap<String, ShoppingTrip>,
         /// Ids in the order of the file, the next one last.
         waiting: Vec<String>,
     },
@@ -83,16 +83,16 @@ enum Baskets {
 
 impl Work {
     /// The work that is left of a source.
-    pub fn new(source: Source, progress: Progress) -> Work {
+    pub fn new(source: BasketSource, progress: ProgressFile) -> Work {
         let source = match source {
-            Source::Given(given) => {
+            BasketSource::Given(given) => {
                 let untouched = given.iter().filter(|b| !progress.is_taken(&b.id)).rev();
                 Baskets::Given {
                     waiting: untouched.map(|basket| basket.id.clone()).collect(),
                     baskets: given.into_iter().map(|b| (b.id.clone(), b)).collect(),
                 }
             }
-            Source::MadeUp(shoppers) => {
+            BasketSource::MadeUp(shoppers) => {
                 let last = progress.taken().filter_map(Shoppers::number).max();
                 let next = last.unwrap_or(0) + 1;
                 Baskets::MadeUp { shoppers, next }
@@ -113,7 +113,7 @@ impl Work {
 
     /// The next basket for the robot on a lane: what an earlier robot began there, or an untouched
     /// one. `None` when all are handed out. Noted on disk before it is answered.
-    pub fn take(&self, lane: &str) -> std::io::Result<Option<Job>> {
+    pub fn take(&self, lane: &str) -> std::io::Result<Option<RobotJob>> {
         self.with(|state| {
             if let Some(job) = state.begun(lane) {
                 return Ok(Some(job));
@@ -122,7 +122,7 @@ impl Work {
                 return Ok(None);
             };
             state.progress.note_taken(&basket.id, lane, 1)?;
-            Ok(Some(Job {
+            Ok(Some(RobotJob {
                 basket,
                 attempt: 1,
                 begun: false,
@@ -186,20 +186,20 @@ impl Work {
 }
 
 impl State {
-    fn begun(&self, lane: &str) -> Option<Job> {
+    fn begun(&self, lane: &str) -> Option<RobotJob> {
         let pending = self.progress.pending(lane)?;
         let basket = match &self.source {
             Baskets::Given { baskets, .. } => baskets.get(&pending.basket)?.clone(),
             Baskets::MadeUp { shoppers, .. } => shoppers.basket(Shoppers::number(&pending.basket)?),
         };
-        Some(Job {
+        Some(RobotJob {
             basket,
             attempt: pending.attempt,
             begun: true,
         })
     }
 
-    fn untouched(&mut self) -> Option<Basket> {
+    fn untouched(&mut self) -> Option<ShoppingTrip> {
         match &mut self.source {
             Baskets::Given { baskets, waiting } => baskets.get(&waiting.pop()?).cloned(),
             Baskets::MadeUp { shoppers, next } => {
@@ -217,8 +217,8 @@ mod tests {
     use crate::sample;
     use std::path::Path;
 
-    fn basket(id: &str) -> Basket {
-        Basket {
+    fn basket(id: &str) -> ShoppingTrip {
+        ShoppingTrip {
             id: id.to_owned(),
             customer: None,
             lines: Vec::new(),
@@ -228,7 +228,10 @@ mod tests {
 
     fn given(path: &Path) -> Work {
         let baskets = ["a", "b", "c"].map(basket).to_vec();
-        Work::new(Source::Given(baskets), Progress::open(path).unwrap())
+        Work::new(
+            BasketSource::Given(baskets),
+            ProgressFile::open(path).unwrap(),
+        )
     }
 
     fn take(work: &Work, lane: &str) -> Option<(String, bool)> {
@@ -293,8 +296,8 @@ mod tests {
         let items = sample::items(sample::text_of("items").as_bytes());
         let shoppers = Shoppers::new(items, Vec::new(), 1).unwrap();
         let open = || {
-            let progress = Progress::open(&path).unwrap();
-            Work::new(Source::MadeUp(shoppers.clone()), progress)
+            let progress = ProgressFile::open(&path).unwrap();
+            Work::new(BasketSource::MadeUp(shoppers.clone()), progress)
         };
         let first = open();
         let (id, _) = take(&first, "lane-1").unwrap();

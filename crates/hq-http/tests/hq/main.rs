@@ -15,7 +15,7 @@ use money::Currency;
 use office::{Office, config};
 use reqwest::StatusCode;
 use shop::{DAY, Shop};
-use sync::{HqError as LinkError, HqLink};
+use sync::{HqLink, HqLinkError as LinkError};
 use wire::{HqAck, HqBatch, HqEntry, MESSAGE_BYTES_MAX};
 
 /// Head office holds exactly the journals of the shop.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::LaneView;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
-use catalog::{Action, EmployeeId, Reference, Settings};
+use catalog::{EmployeeId, Permission, Reference, Settings};
 use devices::{Document, ReportHead, ReportKind, ReportNames, Title};
 use i18n::missing;
 use lane::{report_names, z_on_paper};
@@ -91,7 +91,7 @@ async fn report_x(
     State(local): Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, Failure> {
-    allowed(&local, Action::ReportX)?;
+    allowed(&local, Permission::ReportX)?;
     let view = local.lane.view().borrow().clone();
     let register = local.lane.working();
     let report = || Report::of(register.period.clone());
@@ -112,7 +112,7 @@ async fn report_x(
 
 /// The same on paper, with its title.
 pub(super) fn report_x_paper(local: &Local) -> Result<(String, Document), Failure> {
-    allowed(local, Action::ReportX)?;
+    allowed(local, Permission::ReportX)?;
     let view = local.lane.view().borrow().clone();
     let document = x_on_paper(local, &view, &local.lane.working());
     Ok((Title::ReportX.said(view.language), document))
@@ -184,7 +184,7 @@ impl Made {
 }
 
 fn z_of(local: &Local, number: u64) -> Result<Made, Failure> {
-    let settings = allowed(local, Action::ReportZ)?;
+    let settings = allowed(local, Permission::ReportZ)?;
     let found = local.lane.report_z(number);
     match found.map_err(unavailable)? {
         Some(Event::ReportedZ { report, by, at, .. }) => Ok(Made {
@@ -199,7 +199,7 @@ fn z_of(local: &Local, number: u64) -> Result<Made, Failure> {
 
 /// The store's settings, where whoever is signed in may have a report: it says what should be in the
 /// drawer.
-pub(super) fn allowed(local: &Local, action: Action) -> Result<Settings, Failure> {
+pub(super) fn allowed(local: &Local, action: Permission) -> Result<Settings, Failure> {
     let settings = local
         .lane
         .read(|tables| Ok(StoreView::new(tables).settings()))

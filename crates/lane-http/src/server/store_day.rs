@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use axum::extract::{Query, State};
-use catalog::{Action, EmployeeId, Settings};
+use catalog::{EmployeeId, Permission, Settings};
 use devices::{Document, StoreLane, StoreReportHead, Title};
 use i18n::missing;
 use ledger::{LaneId, LaneRecord, StoreDayRecord};
@@ -182,7 +182,7 @@ pub(super) async fn report_day(
     Query(query): Query<DayQuery>,
     Query(format): Query<FormatQuery>,
 ) -> Result<Rendered<DayReport>, Failure> {
-    let settings = allowed(&local, Action::ReportX)?;
+    let settings = allowed(&local, Permission::ReportX)?;
     let day = match query.day {
         Some(day) if day.is_date() => day,
         Some(_) => return Err(not_found(&local, missing::DAY)),
@@ -191,7 +191,7 @@ pub(super) async fn report_day(
     let found = StoreDay::read(&local, &day)?;
     let title = match found.closed {
         Some(_) => {
-            allowed(&local, Action::ReportZ)?;
+            allowed(&local, Permission::ReportZ)?;
             Title::StoreReportZ(&day)
         }
         None => Title::StoreReportX(&day),

@@ -1,7 +1,7 @@
 //! What the store's log has to say before a lane works: that there is a store, and which epoch it is in.
 
 use consensus::{Consensus, ConsensusError, Member};
-use ledger::{Command, Outcome};
+use ledger::{Outcome, Proposal};
 use providers::SharedNetwork;
 
 use crate::cluster::propose::Proposer;
@@ -18,7 +18,7 @@ pub async fn found(
     let me = member(identity, network);
     let peer = me.peer.clone();
     consensus.create(me).await?;
-    let command = Command::CreateStore {
+    let command = Proposal::CreateStore {
         store: identity.store,
         name: identity.store_name.clone(),
         lane: identity.lane,
@@ -47,7 +47,7 @@ pub async fn begin_epoch(
     recovering: Recovering,
     proposer: &Proposer,
 ) -> Result<(), LaneError> {
-    let command = Command::Recover {
+    let command = Proposal::Recover {
         epoch: identity.epoch,
         keeper: identity.lane,
         by: recovering.by,

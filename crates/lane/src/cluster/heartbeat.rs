@@ -13,10 +13,10 @@ use futures::future::join_all;
 use ledger::{Epoch, Head, LaneId};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::{mpsc, watch};
-use wire::{Answer, Ask, Hello, SeenRun, Standing, Verdict};
+use wire::{Hello, LaneRequest, LaneResponse, SeenRun, Standing, Verdict};
 
 use crate::Core;
-use crate::cluster::run_registry::Question;
+use crate::cluster::run_registry::FencingQuestion;
 use crate::replication::journal_mirror::JournalMirror;
 
 const HELLO_EVERY: Duration = Duration::from_secs(1);
@@ -184,13 +184,13 @@ impl Heartbeat {
             stamp: self.core.stamps.newest(),
             started: Some(self.started),
         };
-        let ask = Ask::Standing(hello);
+        let ask = LaneRequest::Standing(hello);
         let asked = self
             .core
             .links
             .ask(peer, StreamClass::Control, ask, HELLO_LIMIT);
         match asked.await {
-            Ok(Answer::Standing(standing)) => {
+            Ok(LaneResponse::Standing(standing)) => {
                 // Now, and not once all have answered: by then another process may answer there.
                 self.core.stamps.hear(standing.stamp);
                 self.core
@@ -212,14 +212,14 @@ pub struct FencingPoll {
 }
 
 impl FencingPoll {
-    pub async fn run(self, mut questions: mpsc::Receiver<Question>) {
+    pub async fn run(self, mut questions: mpsc::Receiver<FencingQuestion>) {
         let inquirer = Arc::new(self);
         while let Some(question) = questions.recv().await {
             providers::spawn(inquirer.clone().ask(question));
         }
     }
 
-    async fn ask(self: Arc<Self>, question: Question) {
+    async fn ask(self: Arc<Self>, question: FencingQuestion) {
         loop {
             let voters = self.voters_in_time(question.lane).await;
             let answers = self.answers_of(&voters, question.lane).await;
@@ -234,7 +234,7 @@ impl FencingPoll {
     /// What those of the voters say that answer.
     async fn answers_of(&self, voters: &[PeerId], lane: LaneId) -> Vec<Option<SeenRun>> {
         let asks = voters.iter().map(|peer| {
-            let ask = Ask::WhichRun { lane };
+            let ask = LaneRequest::WhichRun { lane };
             self.core
                 .links
                 .ask(peer, StreamClass::Control, ask, QUESTION_LIMIT)
@@ -242,7 +242,7 @@ impl FencingPoll {
         let answers = join_all(asks).await.into_iter();
         answers
             .filter_map(|answer| match answer {
-                Ok(Answer::Run(seen)) => Some(seen),
+                Ok(LaneResponse::Run(seen)) => Some(seen),
                 _ => None,
             })
             .collect()

@@ -8,7 +8,7 @@ use std::time::Duration;
 use ledger::CLUSTER_VERSION;
 use providers::{Discovery, DiskError, PeerId, Providers, SharedDisk, StreamClass, timeout};
 use sale::LaneId;
-use wire::{Answer, Ask, JoinRequest, LaneContact, Welcome};
+use wire::{JoinRequest, LaneContact, LaneRequest, LaneResponse, Welcome};
 
 use crate::cluster::address_book::AddressBook;
 use crate::cluster::invitation::{Code, Side, proof, proof_matches};
@@ -161,16 +161,21 @@ async fn ask(
         lane_name: parts.lane_name.clone(),
         supports: CLUSTER_VERSION,
     };
-    let asked = links.ask(peer, StreamClass::Join, Ask::Join(request), ANSWER_LIMIT);
+    let asked = links.ask(
+        peer,
+        StreamClass::Join,
+        LaneRequest::Join(request),
+        ANSWER_LIMIT,
+    );
     match asked.await {
-        Ok(Answer::Welcome(welcome)) => {
+        Ok(LaneResponse::Welcome(welcome)) => {
             let expected = proof(&key, Side::Store, &me, peer, lane);
             match proof_matches(&expected, &welcome.proof) {
                 true => Ok(welcome),
                 false => Err(JoinError::Impostor),
             }
         }
-        Ok(Answer::JoinRefused(refusal)) => Err(JoinError::Refused(refusal.reason)),
+        Ok(LaneResponse::JoinRefused(refusal)) => Err(JoinError::Refused(refusal.reason)),
         Ok(other) => Err(JoinError::Refused(format!(
             "the lane answered oddly: {other:?}"
         ))),

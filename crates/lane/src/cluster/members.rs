@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use consensus::Member;
 use futures::future::join_all;
-use ledger::{Command, Head, LaneId, LaneRecord, LeftWhy, StoreView};
+use ledger::{Head, LaneId, LaneRecord, LeftWhy, Proposal, StoreView};
 use providers::{Announcement, Discovery, PeerId, StreamClass};
 use tokio::sync::watch;
-use wire::{Answer, Ask};
+use wire::{LaneRequest, LaneResponse};
 
 use crate::cluster::heartbeat::{MembershipFault, report};
 use crate::replication::fork_rescue::is_foreign;
@@ -219,7 +219,7 @@ impl Members {
             if connected.contains(&PeerId(lane.peer.clone())) {
                 continue;
             }
-            let command = Command::Retire {
+            let command = Proposal::Retire {
                 lane: lane.lane,
                 why: LeftWhy::NeverCame,
                 by: SEAT_RULE.to_owned(),
@@ -262,12 +262,12 @@ impl Members {
         peers.remove(&self.core.network.local_peer());
         let asks = peers.iter().map(|peer| async move {
             let known = self.core.contacts.all();
-            let ask = Ask::Contacts { known };
+            let ask = LaneRequest::Contacts { known };
             let asked = self
                 .core
                 .links
                 .ask(peer, StreamClass::Control, ask, GOSSIP_LIMIT);
-            if let Ok(Answer::Contacts { known }) = asked.await {
+            if let Ok(LaneResponse::Contacts { known }) = asked.await {
                 self.core.contacts.merge(&known);
             }
         });

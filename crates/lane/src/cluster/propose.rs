@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use consensus::{Consensus, ProposeError};
-use ledger::{Command, Outcome};
+use ledger::{Outcome, Proposal};
 use providers::{PeerId, SharedClock, StreamClass};
 use serde_bytes::ByteBuf;
-use wire::{Answer, Ask};
+use wire::{LaneRequest, LaneResponse};
 
 use crate::cluster::rpc_client::RpcClient;
 
@@ -48,7 +48,7 @@ impl Proposer {
     /// lost may be committed twice; every command of the ledger is made so that this does no harm.
     pub async fn propose(
         &self,
-        command: &Command,
+        command: &Proposal,
         limit: Duration,
     ) -> Result<Outcome, ProposeFailure> {
         let deadline = self.clock.monotonic() + limit;
@@ -81,7 +81,7 @@ impl Proposer {
         let Some(leader) = leader else {
             return Ok(None);
         };
-        let ask = Ask::Propose(ByteBuf::from(payload.to_vec()));
+        let ask = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
         let peer = PeerId(leader.peer);
         let asked = self
             .links
@@ -93,7 +93,7 @@ impl Proposer {
             () = self.led_by_another(&peer) => return Ok(None),
         };
         match answer {
-            Ok(Answer::Proposed(outcome)) => Ok(decode(&outcome)),
+            Ok(LaneResponse::Proposed(outcome)) => Ok(decode(&outcome)),
             Ok(_) => Ok(None),
             Err(error) => {
                 tracing::debug!(%peer, %error, "the leader was not reached");

@@ -13,7 +13,7 @@ use ledger::{Epoch, Head, Hlc, LaneId, LaneRecord, StoreView, TableError};
 use providers::{DiskError, PeerId, Providers, StreamClass, timeout};
 use serde::Serialize;
 use storage::{Journal, StateDb, StorageError};
-use wire::{Answer, Ask, Hello, Standing};
+use wire::{Hello, LaneRequest, LaneResponse, Standing};
 
 use crate::cluster::address_book::AddressBook;
 use crate::cluster::rpc_client::RpcClient;
@@ -188,11 +188,16 @@ async fn look_for(
     let asking = async {
         while !missing.is_empty() {
             let asks = missing.iter().map(|peer| {
-                let asked = links.ask(peer, StreamClass::Control, Ask::Standing(hello), ASK_LIMIT);
+                let asked = links.ask(
+                    peer,
+                    StreamClass::Control,
+                    LaneRequest::Standing(hello),
+                    ASK_LIMIT,
+                );
                 async move { (peer.clone(), asked.await) }
             });
             for (peer, answer) in join_all(asks).await {
-                if let Ok(Answer::Standing(standing)) = answer {
+                if let Ok(LaneResponse::Standing(standing)) = answer {
                     missing.remove(&peer);
                     found.insert(standing.lane, standing);
                 }

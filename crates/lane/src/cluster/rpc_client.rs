@@ -18,7 +18,7 @@ use providers::{
     FrameSink, FrameSource, NetworkError, PeerId, SharedClock, SharedNetwork, StreamClass, timeout,
 };
 use tokio::sync::{mpsc, oneshot, watch};
-use wire::{Answer, Ask, Frame, Hello, WireError};
+use wire::{Frame, Hello, LaneRequest, LaneResponse, WireError};
 
 use crate::cluster::run_registry::RunRegistry;
 
@@ -43,11 +43,11 @@ pub enum LinkError {
     Wire(#[from] WireError),
 }
 
-type Waiting = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<Answer, LinkError>>>>>;
+type Waiting = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<LaneResponse, LinkError>>>>>;
 
 struct Call {
-    ask: Ask,
-    answer: oneshot::Sender<Result<Answer, LinkError>>,
+    ask: LaneRequest,
+    answer: oneshot::Sender<Result<LaneResponse, LinkError>>,
 }
 
 /// How a lane at work introduces itself, and with whom it deals.
@@ -100,9 +100,9 @@ impl RpcClient {
         &self,
         peer: &PeerId,
         class: StreamClass,
-        ask: Ask,
+        ask: LaneRequest,
         limit: Duration,
-    ) -> Result<Answer, LinkError> {
+    ) -> Result<LaneResponse, LinkError> {
         let (answer, answered) = oneshot::channel();
         let calls = self.link(peer, class);
         calls
@@ -156,7 +156,7 @@ struct Link {
 enum OtherEnd {
     /// Nobody wants to know.
     Anyone,
-    Asked(oneshot::Receiver<Result<Answer, LinkError>>),
+    Asked(oneshot::Receiver<Result<LaneResponse, LinkError>>),
     Known(LaneId, Run, Head),
     /// It did not say.
     Unknown,
@@ -169,7 +169,7 @@ impl OtherEnd {
             return std::future::pending().await;
         };
         match answer.await {
-            Ok(Ok(Answer::Standing(standing))) => {
+            Ok(Ok(LaneResponse::Standing(standing))) => {
                 OtherEnd::Known(standing.lane, standing.run, standing.started)
             }
             _ => OtherEnd::Unknown,
@@ -192,8 +192,11 @@ enum Leave {
 }
 
 /// Whether a question may be asked of a process that nothing is known of yet.
-fn is_open_to_all(ask: &Ask) -> bool {
-    matches!(ask, Ask::Standing(_) | Ask::WhichRun { .. } | Ask::Join(_))
+fn is_open_to_all(ask: &LaneRequest) -> bool {
+    matches!(
+        ask,
+        LaneRequest::Standing(_) | LaneRequest::WhichRun { .. } | LaneRequest::Join(_)
+    )
 }
 
 impl Link {
@@ -250,7 +253,7 @@ impl Link {
                 Err(_) => return Ended::Lost,
             };
             let (answer, answered) = oneshot::channel();
-            let ask = Ask::Standing(Hello {
+            let ask = LaneRequest::Standing(Hello {
                 started,
                 ..introduction.hello
             });

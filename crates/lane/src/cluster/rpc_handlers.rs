@@ -7,18 +7,20 @@ use std::time::Duration;
 use bytes::Bytes;
 use catalog::Reference as _;
 use consensus::ProposeError;
-use ledger::{Command, Entry, Head, LaneId, LaneRecord, Outcome, StoreView, TableError};
+use ledger::{Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView, TableError};
 use providers::{PeerId, StreamClass};
 use sale::Approver;
 use serde_bytes::ByteBuf;
 use storage::StateReader;
 use tokio::sync::watch;
-use wire::{Answer, Ask, Hello, JoinRefusal, JoinRequest, Standing, Verdict, Welcome};
+use wire::{
+    Hello, JoinRefusal, JoinRequest, LaneRequest, LaneResponse, Standing, Verdict, Welcome,
+};
 
 use crate::Core;
 use crate::cluster::invitation::{Side, proof, proof_matches};
 use crate::cluster::rpc_server::Answerer;
-use crate::cluster::run_registry::{Conflict, Pass};
+use crate::cluster::run_registry::{Pass, RunConflict};
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
 
@@ -91,8 +93,8 @@ impl LaneRecords {
     }
 }
 
-fn refused(reason: impl ToString) -> Answer {
-    Answer::Refused {
+fn refused(reason: impl ToString) -> LaneResponse {
+    LaneResponse::Refused {
         reason: reason.to_string(),
     }
 }
@@ -114,7 +116,7 @@ fn verdict(hello: &Hello, record: Option<&LaneRecord>) -> Verdict {
 impl Answerer for RpcHandlers {
     type Caller = Pass;
 
-    fn greet(&self, peer: &PeerId, hello: &Hello) -> (Answer, Option<Pass>) {
+    fn greet(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Pass>) {
         let record = match self.records.get(hello.lane) {
             Ok(record) => record,
             Err(reason) => return (refused(reason), None),
@@ -149,7 +151,7 @@ impl Answerer for RpcHandlers {
             started: self.started,
         };
         let pass = Pass::new(&self.core.run_registry, hello.lane, hello.run);
-        (Answer::Standing(standing), Some(pass))
+        (LaneResponse::Standing(standing), Some(pass))
     }
 
     async fn answer(
@@ -157,19 +159,23 @@ impl Answerer for RpcHandlers {
         peer: PeerId,
         caller: Option<Arc<Pass>>,
         class: StreamClass,
-        ask: Ask,
-    ) -> Answer {
+        ask: LaneRequest,
+    ) -> LaneResponse {
         // Whoever has left the store learns that, and nothing else.
-        if self.core.contacts.has_left(&peer) && !matches!(ask, Ask::Join(_)) {
+        if self.core.contacts.has_left(&peer) && !matches!(ask, LaneRequest::Join(_)) {
             return refused("this lane has left the store");
         }
         match (class, ask) {
             // Boxed, like what is asked seldom below: every answer would have its size.
-            (StreamClass::Join, Ask::Join(request)) => Box::pin(self.join(&peer, request)).await,
-            (StreamClass::Join, _) | (_, Ask::Join(_) | Ask::Standing(_)) => {
+            (StreamClass::Join, LaneRequest::Join(request)) => {
+                Box::pin(self.join(&peer, request)).await
+            }
+            (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Standing(_)) => {
                 refused("not on this stream")
             }
-            (_, Ask::WhichRun { lane }) => Answer::Run(self.core.run_registry.seen(lane)),
+            (_, LaneRequest::WhichRun { lane }) => {
+                LaneResponse::Run(self.core.run_registry.seen(lane))
+            }
             (class, ask) => {
                 let Some(caller) = caller else {
                     return refused("whoever asks says first which process it is");
@@ -194,38 +200,40 @@ impl RpcHandlers {
         peer: PeerId,
         lane: LaneId,
         class: StreamClass,
-        ask: Ask,
-    ) -> Answer {
+        ask: LaneRequest,
+    ) -> LaneResponse {
         match ask {
-            Ask::Raft(request) => {
+            LaneRequest::Raft(request) => {
                 let request = Bytes::from(request.into_vec());
                 let answer = self.core.consensus.handle(class, request).await;
-                Answer::Raft(ByteBuf::from(answer.to_vec()))
+                LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
             }
-            Ask::Heads => Answer::Heads(self.core.journal.heads()),
-            Ask::Copy { entries } => self.copy(entries).await,
-            Ask::Propose(payload) => self.propose(payload.into_vec()).await,
-            Ask::Contacts { known } => {
+            LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
+            LaneRequest::Copy { entries } => self.copy(entries).await,
+            LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
+            LaneRequest::Contacts { known } => {
                 self.core.contacts.merge(&known);
-                Answer::Contacts {
+                LaneResponse::Contacts {
                     known: self.core.contacts.all(),
                 }
             }
-            Ask::AskApproval(asked) => {
+            LaneRequest::AskApproval(asked) => {
                 self.approvals.hear(lane, peer, asked.map(|asked| *asked));
-                Answer::ApprovalShown
+                LaneResponse::ApprovalShown
             }
-            Ask::Approve { id, by } => Box::pin(self.approve(lane, &id, by)).await,
-            Ask::Print(paper) => match Box::pin(self.print.take(paper)).await {
-                Ok(()) => Answer::PaperKept,
+            LaneRequest::Approve { id, by } => Box::pin(self.approve(lane, &id, by)).await,
+            LaneRequest::Print(paper) => match Box::pin(self.print.take(paper)).await {
+                Ok(()) => LaneResponse::PaperKept,
                 Err(why) => refused(why),
             },
-            Ask::Join(_) | Ask::Standing(_) | Ask::WhichRun { .. } => refused("not on this stream"),
+            LaneRequest::Join(_) | LaneRequest::Standing(_) | LaneRequest::WhichRun { .. } => {
+                refused("not on this stream")
+            }
         }
     }
 
     /// Carries out what this lane asks for, on the word of a lane of the store.
-    async fn approve(&self, lane: LaneId, id: &str, by: Approver) -> Answer {
+    async fn approve(&self, lane: LaneId, id: &str, by: Approver) -> LaneResponse {
         let found = self.core.state.read(|tables| {
             let store = StoreView::new(tables);
             Ok::<_, TableError>((store.lane(lane)?, store.settings().language))
@@ -233,7 +241,7 @@ impl RpcHandlers {
         match found {
             Ok(Ok((Some(record), language))) if record.is_member() => {
                 let approved = self.approvals.approved(id, by, record.number, language);
-                Answer::Approved {
+                LaneResponse::Approved {
                     refused: approved.await,
                 }
             }
@@ -244,14 +252,14 @@ impl RpcHandlers {
     }
 
     /// Has the store decide which of two runs of a lane goes on.
-    fn settle(&self, hello: &Hello, conflict: Conflict, record: Option<&LaneRecord>) {
-        let Conflict { keeps, bars } = conflict;
+    fn settle(&self, hello: &Hello, conflict: RunConflict, record: Option<&LaneRecord>) {
+        let RunConflict { keeps, bars } = conflict;
         if record.is_none_or(|record| record.barred.contains(&bars)) {
             return;
         }
         let (proposer, lane) = (self.core.proposer.clone(), hello.lane);
         providers::spawn(async move {
-            let command = Command::Bar { lane, keeps, bars };
+            let command = Proposal::Bar { lane, keeps, bars };
             match proposer.propose(&command, BAR_LIMIT).await {
                 Ok(outcome) => {
                     tracing::warn!(?outcome, "lane {} runs twice", lane.short());
@@ -261,20 +269,20 @@ impl RpcHandlers {
         });
     }
 
-    async fn copy(&self, entries: Vec<Entry>) -> Answer {
+    async fn copy(&self, entries: Vec<Entry>) -> LaneResponse {
         // Only this lane writes its own journal, whatever anybody claims to hold of it.
         if entries.iter().any(|e| e.lane == self.core.identity.lane) {
             return refused("a lane takes no copies of its own journal");
         }
         if planted::every(5, "copy-acknowledged-unwritten") {
             let next = entries.iter().map(|entry| (entry.lane, entry.seq + 1));
-            return Answer::Copied {
+            return LaneResponse::Copied {
                 next: next.collect(),
             };
         }
         self.core.stamps.see(&entries);
         match self.core.journal.store_copies(entries).await {
-            Ok(next) => Answer::Copied { next },
+            Ok(next) => LaneResponse::Copied { next },
             Err(error) => {
                 tracing::warn!(%error, "copies were not stored");
                 refused(error)
@@ -282,28 +290,28 @@ impl RpcHandlers {
         }
     }
 
-    async fn propose(&self, payload: Vec<u8>) -> Answer {
-        if let Err(error) = Command::decode(&payload) {
+    async fn propose(&self, payload: Vec<u8>) -> LaneResponse {
+        if let Err(error) = Proposal::decode(&payload) {
             return refused(error);
         }
         match self.core.consensus.propose(payload).await {
-            Ok(outcome) => Answer::Proposed(ByteBuf::from(outcome)),
-            Err(ProposeError::NotLeader { leader }) => Answer::NotLeader {
+            Ok(outcome) => LaneResponse::Proposed(ByteBuf::from(outcome)),
+            Err(ProposeError::NotLeader { leader }) => LaneResponse::NotLeader {
                 leader: leader.map(|member| member.peer),
             },
             Err(error) => refused(error),
         }
     }
 
-    async fn join(&self, peer: &PeerId, request: JoinRequest) -> Answer {
+    async fn join(&self, peer: &PeerId, request: JoinRequest) -> LaneResponse {
         match self.admit(peer, &request).await {
             Ok(welcome) => {
                 tracing::info!(lane = %request.lane.short(), name = request.lane_name, "a lane joined");
-                Answer::Welcome(welcome)
+                LaneResponse::Welcome(welcome)
             }
             Err(reason) => {
                 tracing::warn!(%peer, reason, "a join was refused");
-                Answer::JoinRefused(JoinRefusal { reason })
+                LaneResponse::JoinRefused(JoinRefusal { reason })
             }
         }
     }
@@ -333,7 +341,7 @@ impl RpcHandlers {
         if request.supports < version {
             return Err(OLDER_RELEASE.to_owned());
         }
-        let command = Command::Admit {
+        let command = Proposal::Admit {
             invitation: request.invitation,
             lane: request.lane,
             lane_name: request.lane_name.clone(),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use providers::{FrameSource, Incoming, PeerId, SharedNetwork, StreamClass};
 use tokio::sync::{Semaphore, mpsc};
-use wire::{Answer, Ask, Frame, Hello};
+use wire::{Frame, Hello, LaneRequest, LaneResponse};
 
 /// Questions of one stream that are worked on at once; the next one waits in the network.
 const ASKS_AT_ONCE_MAX: usize = 64;
@@ -17,7 +17,7 @@ pub trait Answerer: Send + Sync + 'static {
     type Caller: Send + Sync + 'static;
 
     /// Answers a peer that says which of its lane's processes it is.
-    fn greet(&self, peer: &PeerId, hello: &Hello) -> (Answer, Option<Self::Caller>);
+    fn greet(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Self::Caller>);
 
     /// Answers one question of `caller`, who is `None` until it has introduced itself.
     fn answer(
@@ -25,8 +25,8 @@ pub trait Answerer: Send + Sync + 'static {
         peer: PeerId,
         caller: Option<Arc<Self::Caller>>,
         class: StreamClass,
-        ask: Ask,
-    ) -> impl Future<Output = Answer> + Send;
+        ask: LaneRequest,
+    ) -> impl Future<Output = LaneResponse> + Send;
 }
 
 /// Takes streams from the network until it is shut down.
@@ -92,11 +92,11 @@ async fn read_asks<A: Answerer>(
                     return;
                 };
                 let reason = error.to_string();
-                send(&answers, id, Answer::Refused { reason }).await;
+                send(&answers, id, LaneResponse::Refused { reason }).await;
                 continue;
             }
         };
-        if let Ask::Standing(hello) = &ask
+        if let LaneRequest::Standing(hello) = &ask
             && class != StreamClass::Join
         {
             // At once, and before what comes behind it on this stream.
@@ -121,12 +121,12 @@ async fn read_asks<A: Answerer>(
 }
 
 /// Puts an answer into the outbox; one that is too large becomes a refusal.
-async fn send(answers: &mpsc::Sender<Bytes>, id: u64, answer: Answer) {
+async fn send(answers: &mpsc::Sender<Bytes>, id: u64, answer: LaneResponse) {
     let frame = wire::encode(&Frame::Answer { id, answer }).or_else(|error| {
         let reason = error.to_string();
         wire::encode(&Frame::Answer {
             id,
-            answer: Answer::Refused { reason },
+            answer: LaneResponse::Refused { reason },
         })
     });
     if let Ok(frame) = frame {

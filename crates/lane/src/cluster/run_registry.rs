@@ -51,24 +51,24 @@ const QUESTIONS_MAX: usize = 1024;
 
 /// A run that appeared: the voters are to be asked whether they deal with another one of its lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Question {
+pub struct FencingQuestion {
     pub lane: LaneId,
     pub run: Run,
 }
 
 /// Two runs of one lane that live at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Conflict {
+pub struct RunConflict {
     pub keeps: Run,
     pub bars: Run,
 }
 
 /// What came of an introduction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Heard {
+pub struct IntroductionResult {
     /// To be answered with.
     pub ticket: u64,
-    pub conflict: Option<Conflict>,
+    pub conflict: Option<RunConflict>,
     /// Whether this lane deals with the run now.
     pub seated: bool,
 }
@@ -182,7 +182,7 @@ pub struct RunRegistry {
     /// earlier one for its own.
     tickets: Mutex<u64>,
     first_ticket: u64,
-    questions: mpsc::Sender<Question>,
+    questions: mpsc::Sender<FencingQuestion>,
     /// Counts what was decided.
     decisions: watch::Sender<u64>,
 }
@@ -197,7 +197,7 @@ impl RunRegistry {
         clock: SharedClock,
         me: Run,
         parts: Judge,
-    ) -> (Arc<RunRegistry>, mpsc::Receiver<Question>) {
+    ) -> (Arc<RunRegistry>, mpsc::Receiver<FencingQuestion>) {
         let (questions, asked) = mpsc::channel(QUESTIONS_MAX);
         // Half of the numbers are left to count up from there.
         let first_ticket = me.0 / 2;
@@ -220,7 +220,7 @@ impl RunRegistry {
     }
 
     /// Notes what a sibling says of itself.
-    pub fn hear(&self, hello: &Hello) -> Heard {
+    pub fn hear(&self, hello: &Hello) -> IntroductionResult {
         self.look_at_start(hello.lane, hello.run, hello.started);
         self.note(hello.lane, hello.run, hello.ticket)
     }
@@ -255,12 +255,12 @@ impl RunRegistry {
             .is_some_and(|known| known.parted == Some(run))
     }
 
-    fn note(&self, lane: LaneId, run: Run, shown: u64) -> Heard {
+    fn note(&self, lane: LaneId, run: Run, shown: u64) -> IntroductionResult {
         let (now, ticket) = (self.clock.monotonic(), self.ticket());
         // One that an earlier process of this lane gave out says nothing.
         let is_ours = (self.first_ticket + 1..ticket).contains(&shown);
         let shown = if is_ours { shown } else { 0 };
-        let heard = |conflict, seated| Heard {
+        let heard = |conflict, seated| IntroductionResult {
             ticket,
             conflict,
             seated,
@@ -280,7 +280,7 @@ impl RunRegistry {
                 .challenger
                 .as_ref()
                 .filter(|challenger| challenger.lives.is_some_and(|lives| shown >= lives));
-            let conflict = proved.map(|challenger| Conflict {
+            let conflict = proved.map(|challenger| RunConflict {
                 keeps: run,
                 bars: challenger.run,
             });
@@ -294,7 +294,12 @@ impl RunRegistry {
             .candidate
             .is_none_or(|(_, since)| now.saturating_sub(since) >= DECIDED_WITHIN);
         // A question too many is asked with the next hello.
-        if is_free && self.questions.try_send(Question { lane, run }).is_ok() {
+        if is_free
+            && self
+                .questions
+                .try_send(FencingQuestion { lane, run })
+                .is_ok()
+        {
             known.candidate = Some((run, now));
         }
         heard(None, false)
@@ -302,8 +307,8 @@ impl RunRegistry {
 
     /// Seats the run that was asked about unless a voter deals with another one. `seen` is what they
     /// answered.
-    pub fn decide(&self, question: Question, seen: &[SeenRun]) {
-        let Question { lane, run } = question;
+    pub fn decide(&self, question: FencingQuestion, seen: &[SeenRun]) {
+        let FencingQuestion { lane, run } = question;
         let (now, given) = (self.clock.monotonic(), *lock(&self.tickets));
         {
             let mut lanes = lock(&self.lanes);
@@ -474,7 +479,7 @@ mod tests {
     struct Scene {
         hand: Arc<Hand>,
         run_registry: Arc<RunRegistry>,
-        questions: mpsc::Receiver<Question>,
+        questions: mpsc::Receiver<FencingQuestion>,
     }
 
     impl Scene {
@@ -489,7 +494,13 @@ mod tests {
             }
         }
 
-        fn says_hello(&mut self, at_s: u64, run: u64, ticket: u64, seen: &[SeenRun]) -> Heard {
+        fn says_hello(
+            &mut self,
+            at_s: u64,
+            run: u64,
+            ticket: u64,
+            seen: &[SeenRun],
+        ) -> IntroductionResult {
             self.hand.0.store(at_s, Ordering::Relaxed);
             let heard = self.run_registry.hear(&Hello {
                 lane: LANE,
@@ -525,7 +536,7 @@ mod tests {
             let shown = shows.map_or(0, |answer| tickets[answer]);
             let heard = scene.says_hello(*at, *run, shown, &[]);
             tickets.push(heard.ticket);
-            let expected = expected.map(|(keeps, bars)| Conflict {
+            let expected = expected.map(|(keeps, bars)| RunConflict {
                 keeps: Run(keeps),
                 bars: Run(bars),
             });

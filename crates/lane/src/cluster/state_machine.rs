@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use consensus::Applier;
-use ledger::{Command, Outcome, TableError, Tables, apply};
+use ledger::{Outcome, Proposal, TableError, Tables, apply};
 
 use crate::replication::hybrid_clock::HybridClock;
 
@@ -18,9 +18,9 @@ impl Applier for StoreStateMachine {
         index: u64,
         payload: &[u8],
     ) -> Result<Vec<u8>, TableError> {
-        let outcome = match Command::decode(payload) {
+        let outcome = match Proposal::decode(payload) {
             Ok(command) => {
-                if let Command::Ingest { entries } = &command {
+                if let Proposal::Ingest { entries } = &command {
                     self.stamps.see(entries);
                 }
                 apply(tables, index, &command)?

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use consensus::{Member, Transport, TransportError};
 use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
-use wire::{Answer, Ask};
+use wire::{LaneRequest, LaneResponse};
 
 use crate::cluster::rpc_client::{LinkError, RpcClient};
 
@@ -23,11 +23,11 @@ impl Transport for RaftOverLinks {
         request: Bytes,
         limit: Duration,
     ) -> Result<Bytes, TransportError> {
-        let ask = Ask::Raft(ByteBuf::from(request.to_vec()));
+        let ask = LaneRequest::Raft(ByteBuf::from(request.to_vec()));
         let peer = PeerId(to.peer.clone());
         match self.0.ask(&peer, class, ask, limit).await {
-            Ok(Answer::Raft(answer)) => Ok(Bytes::from(answer.into_vec())),
-            Ok(Answer::Refused { reason }) => Err(TransportError::Refused(reason)),
+            Ok(LaneResponse::Raft(answer)) => Ok(Bytes::from(answer.into_vec())),
+            Ok(LaneResponse::Refused { reason }) => Err(TransportError::Refused(reason)),
             Ok(other) => Err(TransportError::Refused(format!("answered {other:?}"))),
             Err(LinkError::Timeout(..)) => Err(TransportError::Timeout),
             Err(error) => Err(TransportError::Unreachable(error.to_string())),

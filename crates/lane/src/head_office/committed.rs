@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use catalog::Reference;
 use consensus::Consensus;
-use ledger::{Command, Entry, Outcome, StoreId, StoreView, TableError};
+use ledger::{Entry, Outcome, Proposal, StoreId, StoreView, TableError};
 use providers::Providers;
 use storage::StateReader;
 use sync::{
@@ -69,7 +69,7 @@ impl CommittedHere {
             .map_err(|error| CommittedError(error.to_string()))
     }
 
-    async fn propose(&self, command: &Command, limit: Duration) -> Result<(), CommittedError> {
+    async fn propose(&self, command: &Proposal, limit: Duration) -> Result<(), CommittedError> {
         match self.proposer.propose(command, limit).await {
             Ok(Outcome::Refused { reason }) => Err(CommittedError(reason)),
             Ok(_) => Ok(()),
@@ -109,7 +109,7 @@ impl Committed for CommittedHere {
     }
 
     async fn move_cursor(&self, cursor: u64) -> Result<(), CommittedError> {
-        self.propose(&Command::HqCursor { cursor }, CURSOR_LIMIT)
+        self.propose(&Proposal::HqCursor { cursor }, CURSOR_LIMIT)
             .await
     }
 }
@@ -140,7 +140,7 @@ impl Published for CommittedHere {
                 )),
             }
         }
-        let command = Command::Publish {
+        let command = Proposal::Publish {
             number: publication.number,
             after,
             author: publication.author,

@@ -13,7 +13,7 @@ use futures::future::join_all;
 use ledger::{LaneId, Seq, StoreId, StoreView};
 use providers::{SharedClock, timeout};
 use sale::{CartId, Event, Need, Receipt, ReceiptCode, SoldReceipt, StoreQueries as _};
-use sync::{HqError, HqLink};
+use sync::{HqLink, HqLinkError};
 use wire::{HoldReturn, HqReceipt, ReturnHeld};
 
 use crate::Lane;
@@ -174,7 +174,7 @@ impl HqReceiptCache {
         join_all(heard).await;
     }
 
-    fn learn_receipt(&self, code: &str, answer: Result<Option<HqReceipt>, HqError>) {
+    fn learn_receipt(&self, code: &str, answer: Result<Option<HqReceipt>, HqLinkError>) {
         match answer {
             Ok(found) => {
                 let told = found.and_then(|found| self.read(code, found));
@@ -199,7 +199,7 @@ impl HqReceiptCache {
         })
     }
 
-    fn learn_held(&self, cart: CartId, answer: Result<ReturnHeld, HqError>) {
+    fn learn_held(&self, cart: CartId, answer: Result<ReturnHeld, HqLinkError>) {
         match answer {
             Ok(held) => self.memory().holds(cart, held),
             Err(error) => tracing::warn!(%error, "head office holds no goods for a sale"),
@@ -325,7 +325,7 @@ mod tests {
         };
         keeps(1, goods("1-000042-K7QF", 1, 1000));
         keeps(1, goods("1-000042-K7QG", 1, 0));
-        let lost = HqError::Unreachable("the line is down".to_owned());
+        let lost = HqLinkError::Unreachable("the line is down".to_owned());
         others.learn_held(cart(1), Err(lost));
         assert_eq!(others.kept_milli(cart(1), "1-000042", 1), Some(1000));
         assert_eq!(others.kept_milli(cart(1), "1-000042-K7QG", 1), Some(0));
@@ -344,7 +344,7 @@ mod tests {
         assert!(!others.is_unanswered(code));
         others.memory().asks(&[Need::Receipt(code.to_owned())]);
         assert!(others.is_unanswered(code));
-        others.learn_receipt(code, Err(HqError::Unreachable(String::new())));
+        others.learn_receipt(code, Err(HqLinkError::Unreachable(String::new())));
         assert!(others.is_unanswered(code));
         others.learn_receipt(code, Ok(None));
         assert!(!others.is_unanswered(code) && others.told(code).is_none());

@@ -37,7 +37,7 @@ const LOOK_AT_STORED_EVERY: Duration = Duration::from_secs(10);
 
 /// Whether a terminal may have heard a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Heard {
+pub enum TerminalReach {
     Never,
     Perhaps,
 }
@@ -50,7 +50,7 @@ pub trait CardTerminal: Send + Sync {
     fn ask(
         &self,
         ask: &CardAsk,
-        heard: Heard,
+        heard: TerminalReach,
         style: TerminalStyle,
     ) -> BoxFuture<'static, CardAnswer>;
     /// Shows rows to the customer; whether it could. Takes no longer than a customer notices.
@@ -151,8 +151,8 @@ impl CardTerminalActor {
     fn next(&mut self, register: &Register, is_busy: bool) -> Option<UnderWay> {
         if let Some(ask) = self.look(&register.cards, is_busy) {
             let heard = match self.heard.contains_key(&ask.number) {
-                true => Heard::Perhaps,
-                false => Heard::Never,
+                true => TerminalReach::Perhaps,
+                false => TerminalReach::Never,
             };
             let answer = self.terminal.ask(&ask, heard, self.style());
             self.heard.insert(ask.number, Duration::MAX);

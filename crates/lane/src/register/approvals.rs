@@ -19,7 +19,7 @@ use ledger::{LaneId, StoreView};
 use providers::{PeerId, StreamClass};
 use sale::{ApprovalAsked, ApprovalOpen, Approver, Command, Event, Pin, Refusal};
 use tokio::sync::watch;
-use wire::Ask;
+use wire::LaneRequest;
 
 use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
@@ -184,7 +184,7 @@ impl Approvals {
         let members = self.core.contacts.members();
         let connected = self.core.network.connected();
         let tells = connected.intersection(&members).map(|peer| {
-            let ask = Ask::AskApproval(asked.clone().map(Box::new));
+            let ask = LaneRequest::AskApproval(asked.clone().map(Box::new));
             self.core
                 .links
                 .ask(peer, StreamClass::Control, ask, TELL_LIMIT)
@@ -257,12 +257,12 @@ impl Lane {
             _ => None,
         });
         let by = by.ok_or_else(|| self.gone())?;
-        let ask = Ask::Approve { id: asked.id, by };
+        let ask = LaneRequest::Approve { id: asked.id, by };
         let links = &approvals.core.links;
         let answer = links.ask(&peer, StreamClass::Control, ask, CARRY_OUT_LIMIT);
         match answer.await {
-            Ok(wire::Answer::Approved { refused: None }) => Ok(done),
-            Ok(wire::Answer::Approved {
+            Ok(wire::LaneResponse::Approved { refused: None }) => Ok(done),
+            Ok(wire::LaneResponse::Approved {
                 refused: Some(message),
             }) => Err(Problem::Unavailable { message }),
             other => {

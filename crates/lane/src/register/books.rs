@@ -12,11 +12,11 @@ const BOOKS_KEPT: usize = 4;
 
 /// The promotion books that open carts need.
 #[derive(Default)]
-pub struct Books {
+pub struct BookCache {
     compiled: BTreeMap<BookVersion, (Option<String>, Arc<CompiledBook>)>,
 }
 
-impl Books {
+impl BookCache {
     /// The book in force at `version`. A file that does not compile counts as no promotions; it
     /// was checked before it was imported, so that can only be one from a later release.
     pub fn at(

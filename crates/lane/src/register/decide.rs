@@ -7,7 +7,7 @@ use catalog::{Reference, Settings};
 use ledger::{Head, StoreView, TableError};
 use sale::{Context, Event, LocalTime, Need, Signing, Undecided, price};
 
-use super::{Priced, Question, Task};
+use super::{Priced, RegisterRequest, Task};
 use crate::queries::LaneQueries;
 use crate::register::rights::is_cut_off;
 use crate::tentative::LaneTables;
@@ -55,7 +55,7 @@ impl Task {
         }
     }
 
-    pub(super) fn decide(&mut self, moment: &Moment<'_>, question: &Question) -> Decision {
+    pub(super) fn decide(&mut self, moment: &Moment<'_>, question: &RegisterRequest) -> Decision {
         let decided = self.try_decide(moment, question);
         decided.unwrap_or_else(|problem| Decision::Made(Vec::new(), Some(problem)))
     }
@@ -63,7 +63,7 @@ impl Task {
     fn try_decide(
         &mut self,
         moment: &Moment<'_>,
-        Question { input, lookups }: &Question,
+        RegisterRequest { input, lookups }: &RegisterRequest,
     ) -> Result<Decision, Problem> {
         let Task { parts, books, .. } = self;
         let register = &self.now.register;

@@ -50,7 +50,7 @@ pub struct ReceiptMark {
 }
 
 /// An input, and what was fetched for it.
-pub struct Question {
+pub struct RegisterRequest {
     pub(super) input: Input,
     pub(super) lookups: Lookups,
 }
@@ -58,10 +58,10 @@ pub struct Question {
 pub(super) enum Reply {
     Decided(Answer),
     /// These are to be fetched for the question first.
-    Needs(Box<Question>, Vec<Need>),
+    Needs(Box<RegisterRequest>, Vec<Need>),
 }
 
-pub(super) type Request = (Question, oneshot::Sender<Reply>);
+pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
 /// Entries to be carried over, and whether they are durable.
 pub(super) type Carry = (Vec<Entry>, oneshot::Sender<Result<(), StorageError>>);
 
@@ -103,7 +103,7 @@ impl RegisterHandle {
         let closing = || Problem::Unavailable {
             message: "This lane is closing.".to_owned(),
         };
-        let mut question = Question {
+        let mut question = RegisterRequest {
             input,
             lookups: Lookups::default(),
         };

@@ -9,13 +9,13 @@ use sale::{
     Context, PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key, price_check, why,
 };
 
-use crate::register::books::Books;
+use crate::register::books::BookCache;
 use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
 
 /// What price checks look things up with; the register has its own and is not held up by them.
 #[derive(Default)]
-pub struct PriceQueries(Mutex<(Books, StoreTime)>);
+pub struct PriceQueries(Mutex<(BookCache, StoreTime)>);
 
 impl Lane {
     /// What one of what a code stands for costs now, or why it is not sold.

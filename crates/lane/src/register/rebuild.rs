@@ -7,7 +7,7 @@ use tokio::sync::{broadcast, mpsc};
 
 use super::answered::{Answered, REQUESTS_KEPT};
 use super::{ReceiptMark, RegisterError, RegisterParts, Task, Volatile};
-use crate::register::books::Books;
+use crate::register::books::BookCache;
 use crate::store_time::StoreTime;
 
 /// Journal entries between two checkpoints of the register.
@@ -39,7 +39,7 @@ impl Task {
                 head: Head::default(),
             },
             time: StoreTime::default(),
-            books: Books::default(),
+            books: BookCache::default(),
             cluster_version: 0,
             answered: Answered::default(),
             stopped: None,

@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{Command, Entry, Head, LaneId, Outcome, Seq, StoreView};
+use ledger::{Entry, Head, LaneId, Outcome, Proposal, Seq, StoreView};
 use providers::{PeerId, StreamClass};
 use storage::StorageError;
 use tokio::sync::watch;
-use wire::{Answer, Ask};
+use wire::{LaneRequest, LaneResponse};
 
 use crate::Core;
 use crate::cluster::propose::ProposeFailure;
@@ -174,9 +174,11 @@ impl Ingestor {
         let asked = self
             .core
             .links
-            .ask(peer, StreamClass::Copies, Ask::Heads, HEADS_LIMIT);
+            .ask(peer, StreamClass::Copies, LaneRequest::Heads, HEADS_LIMIT);
         match asked.await {
-            Ok(Answer::Heads(heads)) => heads.get(&lane).is_some_and(|head| head.next_seq > from),
+            Ok(LaneResponse::Heads(heads)) => {
+                heads.get(&lane).is_some_and(|head| head.next_seq > from)
+            }
             // It cannot be asked, so it cannot offer either.
             _ => true,
         }
@@ -216,7 +218,7 @@ impl Ingestor {
     }
 
     async fn offer(&self, entries: Vec<Entry>) -> Result<BTreeMap<LaneId, Seq>, ProposeFailure> {
-        let command = Command::Ingest { entries };
+        let command = Proposal::Ingest { entries };
         match self.core.proposer.propose(&command, OFFER_LIMIT).await? {
             Outcome::Ingested { next } => Ok(next),
             other => {

@@ -12,7 +12,7 @@ use ledger::{LaneId, LaneRecord, Seq};
 use providers::{AbortHandle, PeerId, SharedClock, StreamClass, timeout};
 use storage::Journal;
 use tokio::sync::watch;
-use wire::{Answer, Ask};
+use wire::{LaneRequest, LaneResponse};
 
 use crate::Core;
 use crate::cluster::rpc_client::RpcClient;
@@ -26,7 +26,7 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(5);
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// How far each sibling holds this lane's journal: the next sequence it wants.
-pub type Held = watch::Receiver<BTreeMap<LaneId, Seq>>;
+pub type MirrorProgress = watch::Receiver<BTreeMap<LaneId, Seq>>;
 
 /// The longest that anything waits for a copy.
 const COPY_LIMIT: Duration = Duration::from_millis(100);
@@ -34,7 +34,7 @@ const COPY_LIMIT: Duration = Duration::from_millis(100);
 /// Waits for copies of what should survive this lane before it goes out of its hands.
 #[derive(Clone)]
 pub struct CopyWatch {
-    pub held: Held,
+    pub held: MirrorProgress,
     pub flush_signal: FlushSignal,
     pub clock: SharedClock,
 }
@@ -81,7 +81,7 @@ impl JournalMirror {
         })
     }
 
-    pub fn held(&self) -> Held {
+    pub fn held(&self) -> MirrorProgress {
         self.held.subscribe()
     }
 
@@ -143,9 +143,9 @@ impl JournalMirror {
         let text = |error: &dyn std::fmt::Display| error.to_string();
         let asked = self
             .links
-            .ask(peer, StreamClass::Copies, Ask::Heads, ANSWER_LIMIT);
+            .ask(peer, StreamClass::Copies, LaneRequest::Heads, ANSWER_LIMIT);
         let mut next = match asked.await.map_err(|e| text(&e))? {
-            Answer::Heads(heads) => heads.get(&self.lane).map_or(1, |head| head.next_seq),
+            LaneResponse::Heads(heads) => heads.get(&self.lane).map_or(1, |head| head.next_seq),
             other => return Err(format!("an unexpected answer: {other:?}")),
         };
         next += u64::from(planted::is("copies-skip-an-entry"));
@@ -165,10 +165,10 @@ impl JournalMirror {
                 .journal
                 .read(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
                 .map_err(|e| text(&e))?;
-            let ask = Ask::Copy { entries };
+            let ask = LaneRequest::Copy { entries };
             let asked = self.links.ask(peer, StreamClass::Copies, ask, ANSWER_LIMIT);
             let held = match asked.await.map_err(|e| text(&e))? {
-                Answer::Copied { next } => next.get(&self.lane).copied(),
+                LaneResponse::Copied { next } => next.get(&self.lane).copied(),
                 other => return Err(format!("an unexpected answer: {other:?}")),
             };
             match held {

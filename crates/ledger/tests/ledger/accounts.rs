@@ -1,6 +1,6 @@
 //! What customers owe on account, in the store's books.
 
-use ledger::{Command, ExceptionKind, Fact};
+use ledger::{ExceptionKind, Fact, Proposal};
 use sale::{CartId, Event, Tender, account_key};
 
 use crate::shop::{DAY, Journal, Shop, at, completed, lane, receipt, usd};
@@ -33,7 +33,7 @@ pub fn moved(letter: char, customer: &str, minor: i64) -> Fact {
 
 fn ingest(shop: &mut Shop, journal: &mut Journal, fact: Fact) {
     let entries = vec![journal.write(fact)];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
 }
 
 fn owed(shop: &Shop, customer: &str) -> Option<i64> {

@@ -10,9 +10,9 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::{Customer, Item, ItemId, Record, Role, TaxCategory, TaxId};
-use ledger::{Command as StoreCommand, Entry, Fact, apply, computed_hash, stored_hash};
+use ledger::{Entry, Fact, Proposal as StoreCommand, apply, computed_hash, stored_hash};
 use money::{Currency, Money, Rate};
-use promotions::workload::{self, Dice, Product};
+use promotions::workload::{self, Product, SplitMix};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     Command, Context, Event, LocalRights, LocalTime, PayWith, Receipt, Refusal, Register,
@@ -79,7 +79,7 @@ fn made_up() -> Vec<Basket> {
 }
 
 /// Some of the baskets, drawn anew.
-fn taken(mut baskets: Vec<Basket>, dice: &mut Dice) -> Vec<Basket> {
+fn taken(mut baskets: Vec<Basket>, dice: &mut SplitMix) -> Vec<Basket> {
     let count = match std::env::var("LANEMESH_BASKETS") {
         Ok(all) if all == "all" => baskets.len(),
         Ok(count) => count.parse().expect("LANEMESH_BASKETS is a number, or all"),
@@ -268,7 +268,7 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
 }
 
 /// Sells a basket, paid in one to three ways.
-fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, dice: &mut Dice) -> Receipt {
+fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, dice: &mut SplitMix) -> Receipt {
     let customer = CUSTOMER.into();
     for (product, pieces) in basket {
         lane.done(
@@ -325,7 +325,7 @@ fn by_way(receipt: &Receipt) -> BTreeMap<&'static str, i64> {
 }
 
 /// Brings all of a receipt back, and sees to it that what was paid is given back.
-fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut Dice) {
+fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut SplitMix) {
     let mut left: Vec<(u32, i64)> = sold
         .lines
         .iter()
@@ -383,7 +383,7 @@ fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut Dic
 fn a_week_of_baskets_comes_back_for_what_was_paid() {
     let seed = seed();
     println!("LANEMESH_SEED={seed}");
-    let mut dice = Dice(seed);
+    let mut dice = SplitMix(seed);
     let baskets = match testkit::data_folder("made-up baskets come back") {
         Some(folder) => of_the_week(&folder),
         None => made_up(),

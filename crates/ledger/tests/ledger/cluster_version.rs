@@ -1,6 +1,6 @@
 //! The version to which a store keeps, and which lanes hold it back.
 
-use ledger::{CLUSTER_VERSION, Command, ExceptionKind, Fact, Gate, LeftWhy};
+use ledger::{CLUSTER_VERSION, ExceptionKind, Fact, Gate, LeftWhy, Proposal};
 
 use crate::membership::{admit, record, retire};
 use crate::shop::{Journal, Shop, invite, lane};
@@ -21,7 +21,7 @@ fn started(supports: u16) -> Fact {
 /// Starts a lane; gives the store's version.
 fn start(shop: &mut Shop, journal: &mut Journal, supports: u16) -> u16 {
     let entries = vec![journal.write(started(supports))];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     shop.view().cluster_version().unwrap()
 }
 
@@ -71,7 +71,7 @@ fn what_is_above_the_stores_version_counts_nowhere_also_after_an_update() {
         journal.write_in(CLUSTER_VERSION - 1, started(CLUSTER_VERSION)),
         journal.write(Fact::LaneClosed),
     ];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     assert_eq!(shop.view().entries().unwrap(), 3);
     let uncounted = (ExceptionKind::UnreadableFact, Some((lane('a'), 1)));
     assert_eq!(shop.exceptions(), [uncounted]);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, ItemId, Record, Tier};
 use ledger::{
-    Command, Entry, ExceptionKind, Fact, Hlc, ReceiptPlace, StoreView, computed_hash, stored_hash,
+    Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPlace, StoreView, computed_hash, stored_hash,
 };
 use sale::{BusinessDay, CartId, Event, PointsTotal, PromotionTotal, points_key};
 
@@ -106,7 +106,7 @@ fn entries(steps: &[&str]) -> Vec<Entry> {
 /// The store after these steps, in this order.
 fn after(steps: &[&str]) -> Shop {
     let mut shop = store();
-    shop.apply(&Command::Ingest {
+    shop.apply(&Proposal::Ingest {
         entries: entries(steps),
     });
     let hash = stored_hash(&shop.tables).unwrap();
@@ -342,7 +342,7 @@ fn a_file_replaces_what_was_said_before_it() {
             counter: 0,
         };
         let entries = vec![journal.write_at(hlc, fact(text, 'a', 0))];
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
     };
     let file = |shop: &mut Shop, number: &str| {
         let mut customer = Customer::new(number.into());

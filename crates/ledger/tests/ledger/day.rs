@@ -13,7 +13,7 @@ fn fact(event: Event) -> Fact {
 }
 
 fn ingest(shop: &mut Shop, entries: Vec<Entry>) {
-    shop.apply(&ledger::Command::Ingest { entries });
+    shop.apply(&ledger::Proposal::Ingest { entries });
 }
 
 fn cart(lane: LaneId) -> Cart {

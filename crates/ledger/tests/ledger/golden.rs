@@ -7,7 +7,7 @@ use catalog::{
     Department, Recall, Record, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
 };
 use expect_test::expect_file;
-use ledger::{Command, CommandError, Entry, Epoch, Fact, LeftWhy, Outcome, Run};
+use ledger::{CommandError, Entry, Epoch, Fact, LeftWhy, Outcome, Proposal, Run};
 use money::Rate;
 use testkit::golden::{assert_complete, line, variant};
 
@@ -48,37 +48,37 @@ fn commands() {
     assert_complete(&records());
     let commands = all_commands();
     assert_complete(&commands);
-    let read = |bytes: &[u8]| Command::decode(bytes).unwrap();
+    let read = |bytes: &[u8]| Proposal::decode(bytes).unwrap();
     let lines = commands
         .iter()
-        .map(|command| line(&variant(command), command, Command::encode, read));
+        .map(|command| line(&variant(command), command, Proposal::encode, read));
     expect_file!["../golden/commands.txt"].assert_eq(&lines.collect::<String>());
 }
 
-fn all_commands() -> Vec<Command> {
+fn all_commands() -> Vec<Proposal> {
     let now_ms = 1_795_773_600_000;
     let by = || "102".to_owned();
     let mut commands = creation("ab");
     commands.extend([
-        Command::Ingest {
+        Proposal::Ingest {
             entries: vec![Entry {
                 lane: lane('a'),
                 seq: 1,
                 bytes: vec![1, 2, 3],
             }],
         },
-        Command::Reference {
+        Proposal::Reference {
             author: by(),
             records: records(),
         },
-        Command::HqCursor { cursor: 300 },
-        Command::Retire {
+        Proposal::HqCursor { cursor: 300 },
+        Proposal::Retire {
             lane: lane('b'),
             why: LeftWhy::Replaced { by: lane('c') },
             by: by(),
             now_ms,
         },
-        Command::Recover {
+        Proposal::Recover {
             epoch: Epoch {
                 number: 2,
                 mark: 0xfeed_f00d,
@@ -87,12 +87,12 @@ fn all_commands() -> Vec<Command> {
             by: by(),
             now_ms,
         },
-        Command::Bar {
+        Proposal::Bar {
             lane: lane('a'),
             keeps: Run(7),
             bars: Run(u64::MAX),
         },
-        Command::Publish {
+        Proposal::Publish {
             number: 7,
             after: 4,
             author: "head office".to_owned(),
@@ -193,7 +193,7 @@ fn records() -> Vec<Record> {
 fn what_is_no_command_is_an_error() {
     let good = invite(1, 1).encode();
     let check = |bytes: &[u8], expected: &str| {
-        let message = Command::decode(bytes).unwrap_err().to_string();
+        let message = Proposal::decode(bytes).unwrap_err().to_string();
         assert!(message.contains(expected), "{message}");
     };
     check(&[], "it is empty");

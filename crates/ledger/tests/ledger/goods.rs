@@ -2,7 +2,7 @@
 //! journal.
 
 use catalog::{Record, Settings, UnreceiptedReturns};
-use ledger::{Command, Entry, ExceptionKind};
+use ledger::{Entry, ExceptionKind, Proposal};
 use money::Money;
 use sale::{CartId, Event, Line, NoReceiptReturn, Receipt, ReturnOf, Returner, StockWork};
 
@@ -51,7 +51,7 @@ pub fn given(number: u64, day: &str, from: Returner, minor: i64) -> Receipt {
 }
 
 fn ingest(shop: &mut Shop, entries: Vec<Entry>) {
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn more_than_a_day_may_come_to_goes_to_a_person_once() {
         day_max_minor: 5000,
         ..UnreceiptedReturns::default()
     };
-    shop.apply(&Command::Reference {
+    shop.apply(&Proposal::Reference {
         author: "manager".to_owned(),
         records: vec![Record::Settings(Settings {
             unreceipted_returns: limits,

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
-use ledger::{Command, DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, StoreId, TotalError};
+use ledger::{
+    DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId, TotalError,
+};
 use money::{Currency, Money};
 use proptest::prelude::*;
 use sale::{BusinessDay, CartId};
@@ -55,7 +57,7 @@ fn check(offers: &str, taken: &str, broken: &str) {
     for command in offers.split('|') {
         let entries: Vec<Entry> = command.split_whitespace().map(offered).collect();
         let offered_lanes: Vec<LaneId> = entries.iter().map(|e| e.lane).collect();
-        let outcome = shop.apply(&Command::Ingest { entries });
+        let outcome = shop.apply(&Proposal::Ingest { entries });
         let Outcome::Ingested { next } = outcome else {
             panic!("{outcome:?}");
         };
@@ -134,7 +136,7 @@ fn what_breaks_its_chain_is_not_taken_and_noted_once() {
 fn nothing_is_taken_before_the_store_exists() {
     let mut shop = Shop::default();
     let entries = vec![offered("a1")];
-    let outcome = shop.apply(&Command::Ingest { entries });
+    let outcome = shop.apply(&Proposal::Ingest { entries });
     assert!(matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
     assert_eq!(shop.view().entries().unwrap(), 0);
 }
@@ -150,7 +152,7 @@ fn totals_and_stock_are_those_of_the_receipts() {
         b.sell("2026-11-26", &[("milk", 1000, 99)]),
         b.sell(DAY, &[]),
     ];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     let total = |receipts, lines, minor: i64| DayTotal {
         receipts,
         lines,
@@ -183,7 +185,7 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
         a.write_in(99, Fact::LaneClosed),
         a.sell(DAY, &[("1", 1000, 100)]),
     ];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     assert_eq!(shop.view().entries().unwrap(), 2);
     assert_eq!(
         shop.exceptions(),
@@ -217,7 +219,7 @@ fn a_receipt_that_cannot_be_added_up_stops_nothing_else() {
             a.write(completed(spoiled)),
             a.sell(DAY, &[("1", 1000, 100)]),
         ];
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
         let exceptions = shop.view().exception_list().unwrap();
         assert_eq!(exceptions.len(), 1);
         assert_eq!(exceptions[0].kind, ExceptionKind::NotCounted);
@@ -280,12 +282,12 @@ proptest! {
             pending.extend_from_slice(&entries[from..(from + count).min(entries.len())]);
             if end_of_command {
                 let entries = std::mem::take(&mut pending);
-                shop.apply(&Command::Ingest { entries });
+                shop.apply(&Proposal::Ingest { entries });
             }
         }
         for journal in &journals {
             let entries = journal.entries.clone();
-            shop.apply(&Command::Ingest { entries });
+            shop.apply(&Proposal::Ingest { entries });
         }
         let mut taken: BTreeMap<LaneId, Vec<Entry>> = BTreeMap::new();
         for (expected, (global, entry)) in (1..).zip(shop.view().entries_after(0, 100).unwrap()) {

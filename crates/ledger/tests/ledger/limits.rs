@@ -1,7 +1,7 @@
 //! How often promotions that are given only so often were: in the store, by business day and by customer,
 //! less what came back.
 
-use ledger::{Command, GIVEN_DAYS_KEPT};
+use ledger::{GIVEN_DAYS_KEPT, Proposal};
 use sale::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnOf};
 
 use crate::shop::{self, Journal, Shop, completed, lane, receipt, usd};
@@ -93,7 +93,7 @@ impl Books {
         let journal = usize::from(id.starts_with('b'));
         let entry = self.journals[journal].write(completed(read(id, text)));
         let entries = vec![entry];
-        self.shop.apply(&Command::Ingest { entries });
+        self.shop.apply(&Proposal::Ingest { entries });
     }
 
     /// In the store, on that day, to customer 700, to them on that day, and in their history.

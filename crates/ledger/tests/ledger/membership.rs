@@ -1,14 +1,14 @@
 //! Creating the store, inviting and admitting lanes, and head office's cursor.
 
 use ledger::{
-    BARRED_RUNS_KEPT, Command, Entry, Epoch, ExceptionKind, Fact, InvitationId, LaneRecord,
-    LeftWhy, Outcome, Run,
+    BARRED_RUNS_KEPT, Entry, Epoch, ExceptionKind, Fact, InvitationId, LaneRecord, LeftWhy,
+    Outcome, Proposal, Run,
 };
 
 use crate::shop::{DAY, Journal, STORE, Shop, creation, invite, lane};
 
-pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Command {
-    Command::Admit {
+pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Proposal {
+    Proposal::Admit {
         invitation,
         lane: lane(letter),
         lane_name: format!("Lane {letter}"),
@@ -60,7 +60,7 @@ fn an_invitation_admits_one_lane_until_it_runs_out() {
     assert_refused(&shop.apply(&admit(8, 'c', 1_001)), "has run out");
     // Its seat is its own, under whichever code it asks.
     assert_eq!(shop.apply(&admit(8, 'b', 0)), outcome);
-    let stranger = Command::Admit {
+    let stranger = Proposal::Admit {
         invitation: 8,
         lane: lane('b'),
         lane_name: "Lane b".to_owned(),
@@ -83,7 +83,7 @@ fn head_offices_cursor_only_ever_grows() {
     let mut shop = Shop::with_lanes("a");
     let mut journal = Journal::of('a');
     let entries = (0..5).map(|_| journal.write(Fact::LaneClosed)).collect();
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     for (cursor, expected, after) in [
         (3, Outcome::Done, 3),
         (2, Outcome::Done, 3),
@@ -91,10 +91,10 @@ fn head_offices_cursor_only_ever_grows() {
         (0, Outcome::Done, 3),
         (5, Outcome::Done, 5),
     ] {
-        assert_eq!(shop.apply(&Command::HqCursor { cursor }), expected);
+        assert_eq!(shop.apply(&Proposal::HqCursor { cursor }), expected);
         assert_eq!(shop.view().hq_cursor().unwrap(), after);
     }
-    let outcome = shop.apply(&Command::HqCursor { cursor: 6 });
+    let outcome = shop.apply(&Proposal::HqCursor { cursor: 6 });
     assert_refused(&outcome, "does not have");
     assert_eq!(shop.view().hq_cursor().unwrap(), 5);
 }
@@ -107,8 +107,8 @@ fn left(shop: &Shop, letter: char) -> Option<LeftWhy> {
     record(shop, letter).left.map(|left| left.why)
 }
 
-pub fn retire(letter: char, why: LeftWhy) -> Command {
-    Command::Retire {
+pub fn retire(letter: char, why: LeftWhy) -> Proposal {
+    Proposal::Retire {
         lane: lane(letter),
         why,
         by: "102".to_owned(),
@@ -122,7 +122,7 @@ fn a_machine_that_begins_to_join_again_gets_a_seat_and_gives_up_the_one_it_had()
     shop.apply(&invite(7, 1_000));
     shop.apply(&invite(8, 1_000));
     // The answer was lost, and the machine begins anew: same key, another lane id.
-    let begin = |letter, invitation| Command::Admit {
+    let begin = |letter, invitation| Proposal::Admit {
         invitation,
         lane: lane(letter),
         lane_name: "Lane 2".to_owned(),
@@ -151,7 +151,7 @@ fn a_lane_that_has_left_is_out_for_good_but_what_it_sold_is_taken() {
     assert_refused(&shop.apply(&retire('x', LeftWhy::Retired)), "no such lane");
     let mut journal = Journal::of('b');
     let entries = vec![journal.write(Fact::LaneClosed)];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     assert_refused(
         &shop.apply(&retire('b', LeftWhy::NeverCame)),
         "begun to work",
@@ -163,7 +163,7 @@ fn a_lane_that_has_left_is_out_for_good_but_what_it_sold_is_taken() {
     assert_eq!(left(&shop, 'c'), Some(LeftWhy::NeverCame));
     assert_refused(&shop.apply(&retire('a', LeftWhy::Retired)), "last lane");
     let entries = vec![journal.write(Fact::LaneClosed)];
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     assert_eq!(record(&shop, 'b').head.next_seq, 3);
 }
 
@@ -182,7 +182,7 @@ fn a_farewell_is_known_until_the_next_start() {
         (started, false),
     ] {
         let entries = vec![journal.write(fact)];
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
         assert_eq!(record(&shop, 'a').closed, closed);
     }
 }
@@ -191,7 +191,7 @@ fn a_farewell_is_known_until_the_next_start() {
 fn a_new_epoch_goes_on_with_one_lane_and_misses_the_others() {
     let mut shop = Shop::with_lanes("abcd");
     shop.apply(&retire('d', LeftWhy::Retired));
-    let recover = |number, mark| Command::Recover {
+    let recover = |number, mark| Proposal::Recover {
         epoch: Epoch { number, mark },
         keeper: lane('b'),
         by: "102".to_owned(),
@@ -220,7 +220,7 @@ fn a_new_epoch_goes_on_with_one_lane_and_misses_the_others() {
     let entries: Vec<_> = (0..3).map(|_| journal.write(Fact::LaneClosed)).collect();
     for _ in 0..2 {
         let entries = entries.clone();
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
         assert_eq!(shop.view().entries().unwrap(), 3);
     }
 }
@@ -228,7 +228,7 @@ fn a_new_epoch_goes_on_with_one_lane_and_misses_the_others() {
 #[test]
 fn of_two_copies_the_first_that_was_confirmed_goes_on() {
     let mut shop = Shop::with_lanes("a");
-    let bar = |keeps, bars| Command::Bar {
+    let bar = |keeps, bars| Proposal::Bar {
         lane: lane('a'),
         keeps: Run(keeps),
         bars: Run(bars),
@@ -265,7 +265,7 @@ fn a_sale_at_a_copy_is_put_before_a_person_once_and_counts_nowhere() {
     copy.sell(DAY, &[("1", 1000, 700)]);
     original.sell(DAY, &[("1", 1000, 250)]);
     let entries = original.entries.clone();
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     let totals = shop.view().totals().unwrap();
     // Two lanes held it, and one of them carries it over twice.
     for letter in ['b', 'c'] {
@@ -275,7 +275,7 @@ fn a_sale_at_a_copy_is_put_before_a_person_once_and_counts_nowhere() {
             journal.write(Fact::CarriedOver { entry });
         }
         let entries = journal.entries;
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
     }
     assert_eq!(shop.view().totals().unwrap(), totals);
     let carried = (ExceptionKind::SoldOnCopy, Some((lane('b'), 2)));

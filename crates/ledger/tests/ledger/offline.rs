@@ -1,6 +1,6 @@
 //! Cards that were taken while the acquirer could not be reached, in the store's books.
 
-use ledger::{Command, ExceptionKind, Fact};
+use ledger::{ExceptionKind, Fact, Proposal};
 use sale::{
     CardAnswer, CardApproval, CardPaid, CardStored, CardTransaction, CartId, Event, Receipt, Tender,
 };
@@ -80,7 +80,7 @@ fn a_card_that_was_only_read_is_charged_once_or_goes_to_a_person() {
                 entries.push(journal.write(Fact::Register { event, request }));
             }
         }
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
         let waiting = shop.view().cards_stored().unwrap();
         assert_eq!(!waiting.is_empty(), waits, "{answers:?}");
         assert!(waiting.iter().all(|record| record.lane == lane('a')));

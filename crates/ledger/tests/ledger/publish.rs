@@ -2,13 +2,13 @@
 //! store cannot use is before a person.
 
 use catalog::{BookVersion, ItemId, Record, Reference};
-use ledger::{Command, ExceptionKind, Outcome, PUBLICATIONS_KEPT, TakenPublication, stored_hash};
+use ledger::{ExceptionKind, Outcome, PUBLICATIONS_KEPT, Proposal, TakenPublication, stored_hash};
 use money::{Currency, Money};
 
 use crate::shop::{Shop, item};
 
-fn publication(number: u64, after: u64, records: Vec<Record>) -> Command {
-    Command::Publish {
+fn publication(number: u64, after: u64, records: Vec<Record>) -> Proposal {
+    Proposal::Publish {
         number,
         after,
         author: "head office".to_owned(),
@@ -68,7 +68,7 @@ fn what_a_store_cannot_use_is_before_a_person_and_blocks_nothing() {
     let mut shop = Shop::with_lanes("a");
     let mut foreign = item("wine", 700, &[]);
     foreign.price = Money::from_minor(700, Currency::EUR);
-    shop.apply(&Command::Publish {
+    shop.apply(&Proposal::Publish {
         number: 1,
         after: 0,
         author: "head office".to_owned(),

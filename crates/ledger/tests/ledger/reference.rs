@@ -4,7 +4,7 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, Item, ItemCode, ItemId, Record, Reference,
     Settings, TaxCategory, Tier,
 };
-use ledger::{Command, ExceptionKind, Outcome};
+use ledger::{ExceptionKind, Outcome, Proposal};
 use money::{Currency, Money, Rate};
 
 use crate::shop::{Shop, employee, item, usd};
@@ -255,7 +255,7 @@ fn a_store_has_one_currency() {
         let mut shop = shop();
         shop.change(before);
         let author = "test".to_owned();
-        let outcome = shop.apply(&Command::Reference { author, records });
+        let outcome = shop.apply(&Proposal::Reference { author, records });
         match (&outcome, refused) {
             (Outcome::Changed { .. }, None) => {}
             (Outcome::Refused { reason }, Some(part)) => {

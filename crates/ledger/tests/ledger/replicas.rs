@@ -3,17 +3,17 @@
 use catalog::Record;
 use expect_test::expect;
 use ledger::{
-    Command, Entry, Fact, HASHES_KEPT, Outcome, Row, Table, Tables, hashes_at, stored_hash,
+    Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, Tables, hashes_at, stored_hash,
 };
 use proptest::prelude::*;
 
 use crate::shop::{DAY, Journal, Shop, creation, invite, item};
 
 /// A day in the life of a store: everything that the log can hold.
-fn history() -> Vec<Command> {
+fn history() -> Vec<Proposal> {
     let mut commands = creation("abc");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    let reference = |records| Command::Reference {
+    let reference = |records| Proposal::Reference {
         author: "test".to_owned(),
         records,
     };
@@ -23,15 +23,15 @@ fn history() -> Vec<Command> {
         Record::Promotions("a file".to_owned()),
     ]));
     let entries = vec![a.sell(DAY, &[("1", 2000, 200)]), b.write(Fact::LaneClosed)];
-    commands.push(Command::Ingest { entries });
+    commands.push(Proposal::Ingest { entries });
     commands.push(reference(vec![Record::Item(item("2", 260, &["4011"]))]));
     let entries = vec![
         b.sell(DAY, &[("2", 1000, 250)]),
         b.write_in(99, Fact::LaneClosed),
     ];
-    commands.push(Command::Ingest { entries });
-    commands.push(Command::HqCursor { cursor: 3 });
-    commands.push(Command::HqCursor { cursor: 99 });
+    commands.push(Proposal::Ingest { entries });
+    commands.push(Proposal::HqCursor { cursor: 3 });
+    commands.push(Proposal::HqCursor { cursor: 99 });
     commands.push(invite(9, 1_000));
     commands
 }
@@ -78,7 +78,7 @@ fn a_replica_that_misses_a_command_is_found_out() {
         }
         let same = stored_hash(&lame.tables).unwrap() == expected;
         // A refused command changes nothing, so missing it changes nothing either.
-        let refused = history[missed] == Command::HqCursor { cursor: 99 };
+        let refused = history[missed] == Proposal::HqCursor { cursor: 99 };
         assert_eq!(same, refused, "without {:?}", history[missed]);
     }
 }
@@ -100,7 +100,7 @@ fn only_the_latest_hashes_are_kept() {
     let mut shop = Shop::with_lanes("a");
     shop.index = 10 * HASHES_KEPT;
     for _ in 0..HASHES_KEPT + 5 {
-        shop.apply(&Command::HqCursor { cursor: 0 });
+        shop.apply(&Proposal::HqCursor { cursor: 0 });
     }
     let hashes = hashes_at(&shop.tables).unwrap();
     let newest: Vec<u64> = hashes
@@ -126,17 +126,17 @@ proptest! {
             })
             .collect();
         let mut whole = Shop::with_lanes("ab");
-        whole.apply(&Command::Ingest { entries: entries.clone() });
+        whole.apply(&Proposal::Ingest { entries: entries.clone() });
         let mut parts = Shop::with_lanes("ab");
         let mut pending = Vec::new();
         for (entry, cut) in entries.into_iter().zip(cuts) {
             pending.push(entry);
             if cut {
                 let entries = std::mem::take(&mut pending);
-                parts.apply(&Command::Ingest { entries });
+                parts.apply(&Proposal::Ingest { entries });
             }
         }
-        parts.apply(&Command::Ingest { entries: pending });
+        parts.apply(&Proposal::Ingest { entries: pending });
         prop_assert_eq!(rows(&whole, &[Table::HashAt]), rows(&parts, &[Table::HashAt]));
     }
 }

@@ -42,7 +42,7 @@ fn back(id: &str, milli: i64, restock: bool) -> Receipt {
 }
 
 fn ingest(shop: &mut Shop, entries: Vec<Entry>) {
-    shop.apply(&ledger::Command::Ingest { entries });
+    shop.apply(&ledger::Proposal::Ingest { entries });
 }
 
 fn stock(shop: &Shop) -> i64 {

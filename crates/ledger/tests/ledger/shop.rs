@@ -2,8 +2,8 @@
 
 use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
 use ledger::{
-    CLUSTER_VERSION, Command, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId,
-    MemoryTables, Outcome, StoreId, StoreView, apply, computed_hash, stored_hash,
+    CLUSTER_VERSION, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
+    Outcome, Proposal, StoreId, StoreView, apply, computed_hash, stored_hash,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 use sale::{
@@ -43,7 +43,7 @@ impl Shop {
     /// A store with lane `a` alone, whose release supports this version.
     pub fn supporting(version: u16) -> Shop {
         let mut commands = creation("a");
-        let Command::CreateStore { supports, .. } = &mut commands[0] else {
+        let Proposal::CreateStore { supports, .. } = &mut commands[0] else {
             panic!("a store begins with its creation");
         };
         *supports = version;
@@ -52,10 +52,10 @@ impl Shop {
         shop
     }
 
-    pub fn apply(&mut self, command: &Command) -> Outcome {
+    pub fn apply(&mut self, command: &Proposal) -> Outcome {
         self.index += 1;
         // Commands reach every replica as bytes.
-        let command = Command::decode(&command.encode()).unwrap();
+        let command = Proposal::decode(&command.encode()).unwrap();
         let outcome = apply(&mut self.tables, self.index, &command).unwrap();
         assert_eq!(
             stored_hash(&self.tables).unwrap(),
@@ -72,7 +72,7 @@ impl Shop {
     /// Changes reference data; gives the book version.
     pub fn change(&mut self, records: Vec<Record>) -> BookVersion {
         let author = "test".to_owned();
-        match self.apply(&Command::Reference { author, records }) {
+        match self.apply(&Proposal::Reference { author, records }) {
             Outcome::Changed { version } => version,
             other => panic!("{other:?}"),
         }
@@ -87,13 +87,13 @@ impl Shop {
 }
 
 /// The commands that create a store with a lane for each letter.
-pub fn creation(letters: &str) -> Vec<Command> {
+pub fn creation(letters: &str) -> Vec<Proposal> {
     let mut commands = Vec::new();
     for (number, letter) in (1..).zip(letters.chars()) {
         let (lane, lane_name) = (lane(letter), format!("Lane {number}"));
         let peer = format!("peer-{letter}");
         if number == 1 {
-            commands.push(Command::CreateStore {
+            commands.push(Proposal::CreateStore {
                 store: STORE,
                 name: "Corner shop".to_owned(),
                 lane,
@@ -103,7 +103,7 @@ pub fn creation(letters: &str) -> Vec<Command> {
             });
         } else {
             commands.push(invite(number, 1_000));
-            commands.push(Command::Admit {
+            commands.push(Proposal::Admit {
                 invitation: number,
                 lane,
                 lane_name,
@@ -115,8 +115,8 @@ pub fn creation(letters: &str) -> Vec<Command> {
     commands
 }
 
-pub fn invite(invitation: u32, expires_ms: u64) -> Command {
-    Command::Invite {
+pub fn invite(invitation: u32, expires_ms: u64) -> Proposal {
+    Proposal::Invite {
         invitation,
         code_hash: [1; 32],
         expires_ms,

@@ -1,6 +1,6 @@
 //! What a signing device signs, and where the books find how a receipt was signed.
 
-use ledger::{Command, Entry, Fact, text_to_sign};
+use ledger::{Entry, Fact, Proposal, text_to_sign};
 use money::Rate;
 use sale::{CartId, Event, Signed, Signing, TaxTotal};
 
@@ -96,7 +96,7 @@ fn the_books_know_where_a_receipt_was_signed() {
         journal.write(signed(2, "T1-000001")),
     ];
     let before = shop.view().entries().unwrap();
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
     let record = shop.view().receipt("1-000001").unwrap().unwrap();
     assert_eq!(record.signed, Some(before + 2));
     assert_eq!(shop.view().receipt("T1-000001").unwrap(), None);

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use catalog::CustomerId;
 use ledger::{
-    Command, Entry, Fact, Journals, LaneId, Seq, StoreView, TableError, TentativeState,
+    Entry, Fact, Journals, LaneId, Proposal, Seq, StoreView, TableError, TentativeState,
     TentativeTables,
 };
 use proptest::prelude::*;
@@ -195,7 +195,7 @@ fn answers(store: &StoreView<'_>) -> String {
 
 fn apply(shop: &mut Shop, entries: &[Entry]) {
     let entries = entries.to_vec();
-    shop.apply(&Command::Ingest { entries });
+    shop.apply(&Proposal::Ingest { entries });
 }
 
 fn store() -> Shop {

@@ -1,6 +1,6 @@
 //! Receipts that are taken back as a whole, and what reports make of them, in the store's books.
 
-use ledger::{Command, Entry};
+use ledger::{Entry, Proposal};
 use sale::{
     BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnOf, Sales, Sum, Tender,
     voucher_key,
@@ -69,7 +69,7 @@ fn nothing_is_left_of_a_voided_receipt_whichever_comes_first() {
         let mut shop = Shop::with_lanes("ab");
         for entry in entries {
             let entries = vec![entry.clone()];
-            shop.apply(&Command::Ingest { entries });
+            shop.apply(&Proposal::Ingest { entries });
         }
         let view = shop.view();
         let record = view.receipt("1-000001").unwrap().unwrap();
@@ -90,7 +90,7 @@ fn reports_tell_voids_from_sales() {
     back.cart.lane = lane('a');
     for receipt in [sold(), back] {
         let entries = vec![a.write(completed(receipt))];
-        shop.apply(&Command::Ingest { entries });
+        shop.apply(&Proposal::Ingest { entries });
     }
     let day = BusinessDay(DAY.to_owned());
     let (_, tally) = &shop.view().tallies(&day).unwrap()[0];

@@ -597,9 +597,9 @@ mod tests {
 
     use super::*;
     use crate::solver::{Part, Reward, Shape, gain_of};
-    use crate::workload::Dice;
+    use crate::workload::SplitMix;
 
-    fn reward(dice: &mut Dice) -> Reward {
+    fn reward(dice: &mut SplitMix) -> Reward {
         match dice.roll(4) {
             0 => Reward::Nothing,
             1 => Reward::Percent(Rate::parse_percent(&dice.roll(100).to_string()).unwrap()),
@@ -608,8 +608,8 @@ mod tests {
         }
     }
 
-    fn shape(dice: &mut Dice) -> Shape {
-        let units = |dice: &mut Dice| 1 + dice.roll(3) as u32;
+    fn shape(dice: &mut SplitMix) -> Shape {
+        let units = |dice: &mut SplitMix| 1 + dice.roll(3) as u32;
         if dice.roll(2) == 0 {
             let of = 1 + units(dice);
             return Shape::Cheapest {
@@ -632,7 +632,7 @@ mod tests {
         }
     }
 
-    fn offer(dice: &mut Dice) -> SetOffer {
+    fn offer(dice: &mut SplitMix) -> SetOffer {
         SetOffer {
             shape: Arc::new(shape(dice)),
             sets_max: (dice.roll(4) == 0).then(|| 1 + dice.roll(3) as u32),
@@ -641,7 +641,7 @@ mod tests {
     }
 
     /// Some kinds, each for some parts of these offers.
-    fn kinds(offers: &[SetOffer], dice: &mut Dice) -> Vec<Kind> {
+    fn kinds(offers: &[SetOffer], dice: &mut SplitMix) -> Vec<Kind> {
         let parts_of = |offer: &SetOffer| match &*offer.shape {
             Shape::Parts { parts, .. } => parts.len(),
             _ => 1,
@@ -675,7 +675,7 @@ mod tests {
     fn an_offer_alone_gains_what_a_search_finds() {
         let mut decided = 0;
         for seed in 0..2_000 {
-            let mut dice = Dice(seed);
+            let mut dice = SplitMix(seed);
             let offers = [offer(&mut dice)];
             let kinds = kinds(&offers, &mut dice);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
@@ -700,7 +700,7 @@ mod tests {
     fn offers_that_share_units_gain_what_a_search_finds() {
         let (mut decided, mut proven) = (0, 0);
         for seed in 0..500 {
-            let mut dice = Dice(seed);
+            let mut dice = SplitMix(seed);
             let offers: Vec<SetOffer> = (0..2 + dice.roll(2)).map(|_| offer(&mut dice)).collect();
             let kinds = kinds(&offers, &mut dice);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();

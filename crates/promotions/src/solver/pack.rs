@@ -633,7 +633,7 @@ fn leader_of(leader: &mut [usize], mut at: usize) -> usize {
 mod tests {
     use super::*;
     use crate::solver::Kind;
-    use crate::workload::Dice;
+    use crate::workload::SplitMix;
 
     /// The most that can be gained with the sets from `set` on, by trying everything.
     fn tried(sets: &Sets, set: usize, left: &mut [u32]) -> i64 {
@@ -658,7 +658,7 @@ mod tests {
     #[test]
     fn as_much_is_gained_as_by_trying_everything() {
         for seed in 0..400 {
-            let mut dice = Dice(seed);
+            let mut dice = SplitMix(seed);
             let kind = |count: usize| Kind {
                 value: 0,
                 alone: 0,

@@ -1,7 +1,7 @@
 //! The same prices on every lane, in every run and in every release that does not say otherwise.
 
 use money::Currency;
-use promotions::workload::{self, AT, Dice};
+use promotions::workload::{self, AT, SplitMix};
 use promotions::{CompiledBook, PromotionFile, Shopper, evaluate, evaluate_greedily};
 
 /// Items of the small store, promotions on them, and baskets.
@@ -30,7 +30,7 @@ fn ten_thousand_baskets_cost_what_they_always_cost() {
     let text = workload::sparse(&products, PROMOTIONS);
     let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
     let book = CompiledBook::compile(&file, Currency::USD).unwrap();
-    let mut dice = Dice(10_000);
+    let mut dice = SplitMix(10_000);
     let mut got = 0xcbf2_9ce4_8422_2325;
     for number in 0..BASKETS {
         let lines: Vec<_> = (0..1 + dice.roll(9))

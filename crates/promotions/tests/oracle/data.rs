@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use money::{Currency, Money};
 use promotions::BasketLine;
-use promotions::workload::{self, Dice, Product};
+use promotions::workload::{self, Product, SplitMix};
 
 /// The items that the promotions are on.
 const POPULAR: usize = 400;
@@ -91,7 +91,7 @@ pub fn mixed(store: &Store, count: usize) -> String {
     let popular: Vec<&Product> = ranked
         .filter_map(|(id, _)| by_id.get(id).copied())
         .collect();
-    let mut dice = Dice(120);
+    let mut dice = SplitMix(120);
     let mut text = "schema = 1\n".to_owned();
     for number in 0..count {
         let keys = competing(&popular, number, &mut dice);
@@ -100,14 +100,14 @@ pub fn mixed(store: &Store, count: usize) -> String {
     text
 }
 
-fn competing(popular: &[&Product], number: usize, dice: &mut Dice) -> String {
+fn competing(popular: &[&Product], number: usize, dice: &mut SplitMix) -> String {
     let price = |minor: i64| format!("\"{}.{:02}\"", minor / 100, minor % 100);
     // Half of what is named comes from the tenth of the items that are bought most.
-    let pick = |dice: &mut Dice| {
+    let pick = |dice: &mut SplitMix| {
         let among = popular.len() / (1 + 9 * dice.roll(2));
         popular[dice.roll(among)]
     };
-    let list = |dice: &mut Dice, least: usize| {
+    let list = |dice: &mut SplitMix, least: usize| {
         let items: Vec<String> = (0..least + dice.roll(12))
             .map(|_| format!("\"{}\"", pick(dice).id))
             .collect();

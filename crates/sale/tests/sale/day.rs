@@ -1,6 +1,6 @@
 //! A day around the sales: approvals, notes, sales put aside, the drawer, the business day, reports.
 
-use catalog::{Action, Role};
+use catalog::{Permission, Role};
 use sale::{Event, LaneAtClose, LaneStands, Tally};
 use testkit::words::show;
 
@@ -38,10 +38,10 @@ fn what_a_cashier_may_not_do_can_be_approved() {
 fn a_store_sets_who_may_do_what() {
     let mut lane = Lane::after(MILK);
     let permissions = &mut lane.books.settings.permissions;
-    permissions.insert(Action::OverridePrice, Role::Cashier);
-    permissions.insert(Action::VoidLine, Role::Supervisor);
-    permissions.insert(Action::VoidSale, Role::Manager);
-    permissions.insert(Action::ChangeQuantity, Role::Supervisor);
+    permissions.insert(Permission::OverridePrice, Role::Cashier);
+    permissions.insert(Permission::VoidLine, Role::Supervisor);
+    permissions.insert(Permission::VoidSale, Role::Manager);
+    permissions.insert(Permission::ChangeQuantity, Role::Supervisor);
     lane.all("price 1 1.50");
     for (command, words) in [
         ("void 1", "needs a supervisor"),

@@ -3,7 +3,7 @@
 
 use catalog::Settings;
 use sale::{Event, PriceCheck, Refusal, Register, Totals, evolve};
-use testkit::scenario::{File, Scenario, Till, failure, files, run};
+use testkit::scenario::{File, SaleScript, Till, failure, files, run};
 
 use crate::shop::Lane;
 
@@ -37,7 +37,7 @@ impl Till for Lane {
     }
 }
 
-fn run_here(scenario: &Scenario) -> Vec<String> {
+fn run_here(scenario: &SaleScript) -> Vec<String> {
     let mut lane = Lane::new();
     lane.books.settings = scenario.settings.clone();
     run(scenario, &mut lane)
@@ -139,6 +139,6 @@ fn the_guide_tells_the_defaults() {
     let told: Settings = toml::from_str(written).unwrap();
     let usual = Settings::default();
     assert_eq!(told.unreceipted_returns, usual.unreceipted_returns);
-    let action = catalog::Action::ReturnUnreceipted;
+    let action = catalog::Permission::ReturnUnreceipted;
     assert_eq!(told.role_for(action), usual.role_for(action));
 }

@@ -13,7 +13,7 @@ use futures::task::LocalSpawnExt;
 use ledger::{Entry, Epoch, LaneId, StoreId};
 use providers::{Clock, Random};
 use sync::{
-    Committed, CommittedError, HqError, HqLink, Published, ShipStatus, ShippedStore, Shipper,
+    Committed, CommittedError, HqLink, HqLinkError, Published, ShipStatus, ShippedStore, Shipper,
     ShipperParts, Taker, TakerParts,
 };
 use tokio::sync::watch;
@@ -155,15 +155,17 @@ struct FakeLink(Arc<Mutex<FakeHq>>);
 
 #[async_trait]
 impl HqLink for FakeLink {
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqError> {
-        let unreachable = || HqError::Unreachable("the line is down".to_owned());
+    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+        let unreachable = || HqLinkError::Unreachable("the line is down".to_owned());
         let late = {
             let mut hq = self.0.lock().unwrap();
             hq.tried.push(batch.entries.len());
             match hq.faults.pop_front().unwrap_or(Fault::Arrives) {
                 Fault::Arrives => return Ok(hq.take(batch)),
                 Fault::Lost => return Err(unreachable()),
-                Fault::Refused => return Err(HqError::Refused("the token is wrong".to_owned())),
+                Fault::Refused => {
+                    return Err(HqLinkError::Refused("the token is wrong".to_owned()));
+                }
                 Fault::AckLost => {
                     hq.take(batch);
                     return Err(unreachable());
@@ -186,7 +188,7 @@ impl HqLink for FakeLink {
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqError> {
+    ) -> Result<Option<HqPublication>, HqLinkError> {
         assert_eq!(store, STORE);
         let mut hq = self.0.lock().unwrap();
         hq.asked.push(after);
@@ -198,16 +200,16 @@ impl HqLink for FakeLink {
         });
         if hq.questions_lost > 0 {
             hq.questions_lost -= 1;
-            return Err(HqError::Unreachable("the line is down".to_owned()));
+            return Err(HqLinkError::Unreachable("the line is down".to_owned()));
         }
         Ok(next)
     }
 
-    async fn receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqError> {
+    async fn receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         unreachable!("who ships and takes asks about no receipt")
     }
 
-    async fn hold_return(&self, _: StoreId, _: HoldReturn) -> Result<ReturnHeld, HqError> {
+    async fn hold_return(&self, _: StoreId, _: HoldReturn) -> Result<ReturnHeld, HqLinkError> {
         unreachable!("who ships and takes asks about no receipt")
     }
 }

@@ -205,7 +205,7 @@ fn real(folder: &Path) -> anyhow::Result<Store> {
         let first = problems.first().map(ToString::to_string);
         anyhow!("{} cannot be used: {first:?}", path.display())
     })?;
-    let line = |line: &baskets::BasketLine| {
+    let line = |line: &baskets::TripLine| {
         let product = products.get(&ItemId(line.code.clone()))?;
         Some(workload::line_of(product, i64::from(line.pieces()?)))
     };

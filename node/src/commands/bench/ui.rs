@@ -172,7 +172,7 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
 async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
     let author = "bench".to_owned();
     match lane
-        .propose(&ledger::Command::Reference { author, records })
+        .propose(&ledger::Proposal::Reference { author, records })
         .await?
     {
         Outcome::Refused { reason } => bail!("{reason}"),

@@ -11,7 +11,7 @@ use anyhow::{Context, bail};
 use catalog::{Record, Settings};
 use clap::Args;
 use hq::{PublicationSummary, Publications, TakenByStore};
-use lane_http::import::{ImportReport, Source, read_records};
+use lane_http::import::{ImportReport, ImportSource, read_records};
 use ledger::StoreId;
 use money::Currency;
 use reqwest::{RequestBuilder, Response};
@@ -145,7 +145,7 @@ fn read_file(
     currency: Currency,
 ) -> anyhow::Result<(Vec<Record>, ImportReport)> {
     let bytes = content(file)?;
-    let source = Source {
+    let source = ImportSource {
         kind: args.kind.clone().or_else(|| kind_by_name(file)),
         author: args.author.clone(),
         bytes: bytes.into(),

@@ -8,9 +8,9 @@ use catalog::{Employee, Record, Role, Settings, TaxCategory};
 use demo::sample;
 use jiff::tz::TimeZone;
 use lane::{LANE_FILE, Lane};
-use lane_http::import::{Source, import};
+use lane_http::import::{ImportSource, import};
 use lane_http::pins;
-use ledger::{Command, Outcome, StoreView};
+use ledger::{Outcome, Proposal, StoreView};
 use money::Rate;
 
 use super::LaneArgs;
@@ -145,7 +145,7 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     change(lane, records).await?;
     if goods == FirstGoods::Sample {
         for kind in SAMPLE_GOODS {
-            let source = Source {
+            let source = ImportSource {
                 kind: Some(kind.to_owned()),
                 author: FIRST_EMPLOYEE.to_owned(),
                 bytes: sample::text_of(kind).as_bytes().into(),
@@ -182,7 +182,7 @@ fn taxes(country: &Country, percent: Option<&str>) -> anyhow::Result<Vec<TaxCate
 async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
     let author = FIRST_EMPLOYEE.to_owned();
     match lane
-        .propose(&Command::Reference { author, records })
+        .propose(&Proposal::Reference { author, records })
         .await?
     {
         Outcome::Refused { reason } => bail!("{reason}"),

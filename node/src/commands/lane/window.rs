@@ -35,7 +35,7 @@ pub fn show(
     let handle = runtime.handle().clone();
     let kept = Arc::new(Mutex::new(running));
     let (args, running) = (args.clone(), kept.clone());
-    let connect = move |context: Context| -> Box<dyn api::Lane> {
+    let connect = move |context: Context| -> Box<dyn api::LanePort> {
         let (sender, updates) = mpsc::channel();
         let door = Arc::new(Door {
             handle,
@@ -210,7 +210,7 @@ async fn watch_cards(lane: Lane, updates: Updates) {
     }
 }
 
-impl api::Lane for WindowLane {
+impl api::LanePort for WindowLane {
     fn submit(&mut self, ticket: Ticket, command: Command) {
         let lane = self.door.lane.get();
         let sent = lane.is_some_and(|(_, commands)| commands.try_send((ticket, command)).is_ok());

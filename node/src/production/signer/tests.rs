@@ -14,7 +14,7 @@ use lane_http::LaneClient;
 use sale::{Command, Pin, Signature};
 
 use crate::commands::store;
-use crate::production::{LaneOptions, NetworkOptions, Place, RunningLane, Site, start_on};
+use crate::production::{FolderCheck, LaneOptions, NetworkOptions, RunningLane, Site, start_on};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -62,7 +62,7 @@ async fn started(folder: &Path, papers: &Path, device: Arc<Device>) -> RunningLa
         printer: Some(papers.display().to_string().parse().expect("a file")),
         ..LaneOptions::default()
     };
-    let site = Site::open(folder, Place::AsMade, &options.network).await;
+    let site = Site::open(folder, FolderCheck::AsMade, &options.network).await;
     let site = site.expect("the folder can be used");
     let started = start_on(site, folder, &options, Some(device)).await;
     started.expect("the lane starts")

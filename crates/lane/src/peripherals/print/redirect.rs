@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use tokio::sync::oneshot;
-use wire::{Answer, Ask, HandedPaper};
+use wire::{HandedPaper, LaneRequest, LaneResponse};
 
 use super::{Gone, Parting, PrintHandle, Waiting};
 use crate::Core;
@@ -165,16 +165,16 @@ impl Elsewhere {
             return why(unsent::UNREACHABLE);
         }
         for paper in papers {
-            let ask = Ask::Print(paper.clone());
+            let ask = LaneRequest::Print(paper.clone());
             let asked = self
                 .core
                 .links
                 .ask(&peer, StreamClass::Control, ask, KEPT_WITHIN);
             match asked.await {
-                Ok(Answer::PaperKept) => {
+                Ok(LaneResponse::PaperKept) => {
                     gone.insert(paper.number, Some(Gone::Yes));
                 }
-                Ok(Answer::Refused { reason }) => return Some(reason),
+                Ok(LaneResponse::Refused { reason }) => return Some(reason),
                 Ok(_) => return why(unsent::OTHER_RELEASE),
                 Err(LinkError::NotSeated(_)) => return why(unsent::JUST_STARTED),
                 Err(error) => {
