@@ -26,6 +26,7 @@ use crate::commands::scale::ScaleArgs;
 use crate::commands::schema::SchemaOf;
 use crate::commands::store::StoreCommand;
 use crate::commands::terminal::TerminalArgs;
+use crate::commands::window::WindowArgs;
 use crate::report::{Exit, Report};
 
 /// Meaning of the exit codes, shown by `--help`.
@@ -66,6 +67,8 @@ enum Command {
     Join(JoinArgs),
     /// Run a lane.
     Lane(LaneArgs),
+    /// Open the checkout window of a lane that runs without one.
+    Window(WindowArgs),
     /// Take a lane that will not come back out of the store.
     Retire(RetireArgs),
     /// Choose another PIN, or note that somebody has left.
@@ -123,6 +126,7 @@ pub fn run() -> ExitCode {
         Command::Invite { dir } => commands::invite::run(&dir),
         Command::Join(args) => commands::join::run(args),
         Command::Lane(args) => commands::lane::run(&args, json),
+        Command::Window(args) => commands::window::run(&args, json),
         Command::Retire(args) => commands::retire::run(&args),
         Command::Employee(args) => commands::employee::run(&args),
         Command::Recover(args) => commands::recover::run(&args, json),
@@ -164,7 +168,7 @@ fn print(report: &Report, json: bool) {
         // The command wrote to standard output itself.
         (true, _) if report.json.is_null() => Ok(()),
         (true, _) => writeln!(std::io::stdout(), "{}", report.json),
-        (false, Exit::Done) if report.text.is_empty() => Ok(()),
+        (false, _) if report.text.is_empty() => Ok(()),
         (false, Exit::Done | Exit::RowsLeftOut) => writeln!(std::io::stdout(), "{}", report.text),
         (false, _) => writeln!(std::io::stderr(), "{}", report.text),
     };

@@ -72,7 +72,8 @@ impl Problem {
 
 pub type Answer = Result<Done, Problem>;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Update {
     /// Something that is shown has changed.
     View(Arc<LaneView>),

@@ -171,7 +171,8 @@ pub enum FirstGoods {
 }
 
 /// What has to be done at a register before it can sell.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum FirstRun {
     /// It is no lane yet: a shop begins here, or it joins one.
     NoLane,

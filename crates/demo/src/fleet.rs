@@ -30,7 +30,8 @@ pub struct FleetMember {
     pub number: u32,
     /// Its card terminal, which outlives the lane's process as a real one does.
     _terminal: Option<DemoTerminal>,
-    window: bool,
+    /// Its checkout window, while that is open or about to open.
+    window: Option<ProcessPlan>,
     died: Option<Instant>,
     failures: u32,
 }
@@ -55,7 +56,7 @@ impl FleetMember {
             folder: PathBuf::new(),
             number: 0,
             _terminal: None,
-            window: false,
+            window: None,
             died: None,
             failures: 0,
         }
@@ -73,13 +74,17 @@ impl FleetMember {
 
     /// Whether no window is open or about to open.
     pub fn is_unseen(&self) -> bool {
-        !self.window
+        self.window.is_none()
     }
 
     pub fn start(&mut self) -> anyhow::Result<()> {
         self.died = None;
-        let window: &[&str] = if self.window { &["--window"] } else { &[] };
-        self.process.start(window)
+        if let Some(window) = &mut self.window
+            && window.pid().is_none()
+        {
+            window.start()?;
+        }
+        self.process.start()
     }
 
     /// Notices an end, and starts what has been dead for long enough; answers what to tell.
@@ -107,13 +112,6 @@ impl FleetMember {
         }
         self.died = Some(Instant::now());
         match end {
-            ProcessExit::Closed if self.window => {
-                self.window = false;
-                match self.start() {
-                    Ok(()) => format!("The window was closed. {title} goes on without one."),
-                    Err(error) => self.failed(&format!("{error:#}")),
-                }
-            }
             ProcessExit::Closed => format!("{title} was closed; it is started again in {wait} s."),
             ProcessExit::Killed(signal) => {
                 format!("{title} was killed (signal {signal}); it is started again in {wait} s.")
@@ -135,18 +133,22 @@ impl FleetMember {
         }
     }
 
-    /// Notices that the lane could not open its window.
-    fn no_window(&mut self) -> Option<String> {
-        let said = |line: &str| line.starts_with("no window: ");
-        if !self.window || !self.process.printed().lines().any(said) {
-            return None;
-        }
-        self.window = false;
-        let (title, log) = (&self.process.title, self.process.log());
-        let log = log.file_name().unwrap_or_default().display().to_string();
-        Some(format!(
-            "{title} could not open its window and goes on without; see logs/{log}."
-        ))
+    /// Notices the end of the window, and opens one that was killed again.
+    fn tend_window(&mut self) -> Option<String> {
+        let window = self.window.as_mut()?;
+        let title = &self.process.title;
+        let note = match window.look()?.1 {
+            ProcessExit::Killed(_) if window.start().is_ok() => {
+                return Some("The window was killed and is opening again.".to_owned());
+            }
+            ProcessExit::Closed => format!("The window was closed. {title} goes on without one."),
+            _ => format!(
+                "{title} goes on without its window: {}",
+                window.last_words()
+            ),
+        };
+        self.window = None;
+        Some(note)
     }
 }
 
@@ -173,7 +175,18 @@ impl Fleet {
                 folder: dir,
                 number,
                 _terminal: terminal,
-                window: window && number == 1,
+                window: (window && number == 1).then(|| {
+                    let args = vec![
+                        "window".into(),
+                        folder.lane(number).into(),
+                        UNTIL_STDIN_CLOSES.into(),
+                    ];
+                    ProcessPlan::new(
+                        "The window".to_owned(),
+                        args,
+                        folder.logs().join("window.log"),
+                    )
+                }),
                 ..FleetMember::new(format!("Lane {number}"), args, log)
             }
         });
@@ -206,7 +219,7 @@ impl Fleet {
     pub fn tend(&mut self) -> Vec<String> {
         let news: Vec<String> = self
             .members()
-            .flat_map(|member| [member.tend(), member.no_window()])
+            .flat_map(|member| [member.tend(), member.tend_window()])
             .flatten()
             .collect();
         for note in &news {
@@ -234,6 +247,7 @@ impl Fleet {
     /// Closes everything in good order: the lanes together, so that they share each other's last
     /// entries, then head office.
     pub async fn close(&mut self) {
+        self.members().for_each(|member| member.window = None);
         let lanes = self.lanes.iter_mut();
         futures::future::join_all(lanes.map(|lane| lane.process.close(CLOSE_LIMIT))).await;
         self.hq.process.close(CLOSE_LIMIT).await;
@@ -242,6 +256,7 @@ impl Fleet {
     /// Ends everything at once.
     pub fn kill(&mut self) {
         for member in self.members() {
+            member.window = None;
             member.process.kill();
         }
     }

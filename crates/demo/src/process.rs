@@ -32,10 +32,9 @@ impl ProcessPlan {
         }
     }
 
-    /// Starts it with some arguments more than it was made with.
-    pub fn start(&mut self, more: &[&str]) -> anyhow::Result<()> {
+    pub fn start(&mut self) -> anyhow::Result<()> {
         let mut command = program()?;
-        command.args(&self.args).args(more);
+        command.args(&self.args);
         let started = processes::Process::start(command, &self.log);
         self.running = Some(started.map_err(|error| error.context(self.title.clone()))?);
         Ok(())
@@ -69,12 +68,6 @@ impl ProcessPlan {
     /// Ends it at once.
     pub fn kill(&mut self) {
         self.running = None;
-    }
-
-    /// What the running process has printed, up to now.
-    pub fn printed(&self) -> String {
-        let running = self.running.as_ref();
-        running.map(processes::Process::said).unwrap_or_default()
     }
 
     /// Its last words, for a person who asks why it ended.

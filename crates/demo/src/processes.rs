@@ -101,21 +101,38 @@ impl Process {
         }
     }
 
-    /// Resident memory in bytes.
-    pub fn resident_bytes(&self) -> Option<u64> {
-        resident_bytes_of(self.pid())
+    /// The process ids of the windows that it has announced with `--json`, oldest first.
+    pub fn windows(&self) -> Vec<u64> {
+        let said = self.said();
+        let lines = said
+            .lines()
+            .filter_map(|line| line.parse::<serde_json::Value>().ok());
+        lines
+            .filter(|line| line["window"] == true)
+            .filter_map(|line| line["pid"].as_u64())
+            .collect()
     }
 
-    /// Processor time used so far.
+    /// Its own process id and those of its children.
+    fn family(&self) -> Vec<u32> {
+        let pid = self.pid();
+        let children =
+            std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).unwrap_or_default();
+        children
+            .split_whitespace()
+            .flat_map(str::parse)
+            .chain([pid])
+            .collect()
+    }
+
+    /// Resident memory in bytes, with that of its children.
+    pub fn resident_bytes(&self) -> Option<u64> {
+        self.family().into_iter().map(resident_bytes_of).sum()
+    }
+
+    /// Processor time used so far, with that of its children.
     pub fn cpu_time(&self) -> Option<Duration> {
-        /// Clock ticks a second as Linux reports them to user space.
-        const TICKS: u64 = 100;
-        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.pid())).ok()?;
-        // The name in parentheses may hold anything; the rest is numbers.
-        let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-        let user: u64 = fields.get(11)?.parse().ok()?;
-        let system: u64 = fields.get(12)?.parse().ok()?;
-        Some(Duration::from_millis((user + system) * 1000 / TICKS))
+        self.family().into_iter().map(cpu_time_of).sum()
     }
 }
 
@@ -217,4 +234,15 @@ pub fn resident_bytes_of(pid: u32) -> Option<u64> {
         .find_map(|line| line.strip_prefix("VmRSS:"))?;
     let kib: u64 = line.split_whitespace().next()?.parse().ok()?;
     Some(kib * 1024)
+}
+
+fn cpu_time_of(pid: u32) -> Option<Duration> {
+    /// Clock ticks a second as Linux reports them to user space.
+    const TICKS: u64 = 100;
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    // The name in parentheses may hold anything; the rest is numbers.
+    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
+    let user: u64 = fields.get(11)?.parse().ok()?;
+    let system: u64 = fields.get(12)?.parse().ok()?;
+    Some(Duration::from_millis((user + system) * 1000 / TICKS))
 }

@@ -10,13 +10,16 @@ use crate::production::{LaneOptions, RunningLane, log_to_files, start_lane};
 use crate::report::Report;
 
 mod first_run;
-pub mod window;
+mod supervisor;
+mod window_server;
+
+pub use window_server::WindowServer;
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct LaneArgs {
     /// The lane's folder. With --window it may be empty: the window then asks what is to begin there.
     pub dir: PathBuf,
-    /// Open the checkout window.
+    /// Open the checkout window, and restart it or the lane after a crash.
     #[arg(long)]
     pub window: bool,
     /// The window fills the screen, without a frame.
@@ -25,16 +28,22 @@ pub struct LaneArgs {
     /// Close when standard input ends, for whoever runs lanes as child processes.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
+    /// This is the lane's own process under `--window`.
+    #[arg(long, hide = true)]
+    pub supervised: bool,
     #[command(flatten)]
     pub options: LaneOptions,
 }
 
 pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
-    if args.until_stdin_closes {
+    if args.until_stdin_closes || args.supervised {
         super::close_with_stdin();
     }
-    let _log = log_to_files(&args.dir, "lane");
     let runtime = super::runtime()?;
+    if args.window && !args.supervised {
+        return runtime.block_on(supervisor::run(args, json));
+    }
+    let _log = log_to_files(&args.dir, "lane");
     let begins = args.window && first_run::is_empty(&args.dir);
     let mut running = None;
     if !begins {
@@ -44,35 +53,12 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         announce(&started, json);
         running = Some(started);
     }
-    if args.window {
-        let shown;
-        let announce = move |_: &ui::Context, _| {
-            announce_window(json);
-            None
-        };
-        (shown, running) = window::show(&runtime, args, running, announce);
-        match shown {
-            Ok(()) => {}
-            Err(error) if running.is_none() => return Err(error.into()),
-            Err(error) => {
-                eprintln!("no window: {error}. The lane goes on without one.");
-                runtime.block_on(super::asked_to_stop());
-            }
-        }
-    } else {
-        runtime.block_on(super::asked_to_stop());
-    }
-    if let Some(running) = running {
-        runtime.block_on(running.close());
-    }
+    runtime.block_on(async {
+        let server = WindowServer::start(args, running).await;
+        super::asked_to_stop().await;
+        server.close().await;
+    });
     Ok(Report::done("Closed.", json!({ "ok": true })))
-}
-
-fn announce_window(json: bool) {
-    tracing::info!("the window is on the screen");
-    if json {
-        eprintln!("{}", json!({ "window": true }));
-    }
 }
 
 fn announce(running: &RunningLane, json: bool) {
@@ -86,7 +72,9 @@ fn announce(running: &RunningLane, json: bool) {
             "peer": network.local_peer().0,
             "addresses": network.local_addresses(),
         });
-        eprintln!("{line}");
+        // One write: the window may be printing to the same file.
+        let line = format!("{line}\n");
+        eprint!("{line}");
         return;
     }
     eprintln!(

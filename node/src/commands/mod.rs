@@ -20,6 +20,7 @@ pub mod status;
 pub mod store;
 pub mod terminal;
 pub mod verify;
+pub mod window;
 
 use std::sync::OnceLock;
 

@@ -1,5 +1,5 @@
-//! How fast a lane sells: scans until they are answered, receipts until the store agrees on them, as
-//! the window does it and over HTTP.
+//! How fast a lane sells: scans until they are answered, receipts until the store agrees on them, in
+//! the lane's own process and over HTTP.
 
 use std::fs::File;
 use std::io::Write;
@@ -26,15 +26,15 @@ const SHARED_LIMIT: Duration = Duration::from_secs(10);
 
 /// How a cashier reaches the lane.
 enum Way {
-    /// In the lane's own process, as its window does.
-    Window(Lane),
+    /// In the lane's own process.
+    InProcess(Lane),
     Http(LaneClient),
 }
 
 impl Way {
     async fn done(&self, command: Command) -> anyhow::Result<Done> {
         let lane = match self {
-            Way::Window(lane) => lane,
+            Way::InProcess(lane) => lane,
             Way::Http(client) => return done(client, command).await,
         };
         let answer = lane.command(CommandRequest { id: None, command }).await;
@@ -44,7 +44,7 @@ impl Way {
     /// Waits until the store has applied the lane's journal up to `seq`.
     async fn shared(&self, seq: u64) -> anyhow::Result<()> {
         let applied = match self {
-            Way::Window(lane) => lane.wait_shared(seq, SHARED_LIMIT).await?,
+            Way::InProcess(lane) => lane.wait_shared(seq, SHARED_LIMIT).await?,
             Way::Http(client) => client.shared(seq).await?,
         };
         match applied >= seq {
@@ -54,7 +54,7 @@ impl Way {
     }
 }
 
-/// Scans and receipts on a lane that runs in this process for as long, as it does under its window.
+/// Scans and receipts on a lane that runs in this process.
 /// Gives the figures, and what the disk alone takes at the median.
 pub(super) async fn figures_inside(
     folder: &Path,
@@ -71,12 +71,12 @@ pub(super) async fn figures_inside(
     tokio::time::timeout(SETTLE_LIMIT, together)
         .await
         .context("the lanes did not find each other")??;
-    let way = Way::Window(inside.lane.clone());
+    let way = Way::InProcess(inside.lane.clone());
     let measured = async {
         let mut figures =
-            scan_figures(folder, &way, "window", items, scans, Duration::ZERO).await?;
+            scan_figures(folder, &way, "in process", items, scans, Duration::ZERO).await?;
         let raw_p50 = figures[0].p50;
-        figures.push(receipt_figure(&way, "window", items, scans / 10, raw_p50).await?);
+        figures.push(receipt_figure(&way, "in process", items, scans / 10, raw_p50).await?);
         anyhow::Ok((figures, raw_p50))
     };
     let measured = measured.await;

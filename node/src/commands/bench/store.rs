@@ -39,8 +39,7 @@ pub(super) const SETTLE_LIMIT: Duration = Duration::from_secs(60);
 /// How long a lane may take to answer, or to show its window, after its start.
 const READY_LIMIT: Duration = Duration::from_secs(30);
 const WINDOW_LOOK: Duration = Duration::from_millis(5);
-/// What a lane says when its window is on the screen, and how long that then stays.
-const WINDOW_SHOWN: &str = r#"{"window":true}"#;
+/// How long a window stays on the screen before it is measured.
 const WINDOW_RESTS: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
@@ -482,8 +481,11 @@ pub(super) async fn first_frames(
 ) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
     let (mut times, mut memory) = (Vec::new(), Vec::new());
     for _ in 0..STARTS {
-        restart(lane, &["--window", "--json"]).await?;
-        times.push(window_shown(&lane.process).await?);
+        lane.process.kill();
+        tokio::time::timeout(READY_LIMIT, crate::production::released(&lane.folder)).await?;
+        restart(lane, &["--window", "--json", "--until-stdin-closes"]).await?;
+        window_shown(&lane.process, 0).await?;
+        times.push(lane.process.age());
         tokio::time::sleep(WINDOW_RESTS).await;
         memory.extend(
             lane.process
@@ -494,14 +496,31 @@ pub(super) async fn first_frames(
     Ok((times, memory))
 }
 
-/// Waits until the process has shown its window; answers how long after its start that was.
-async fn window_shown(process: &Process) -> anyhow::Result<Duration> {
+/// From killing the window to the next one being on the screen.
+pub(super) async fn window_returns(process: &Process) -> anyhow::Result<Vec<Duration>> {
+    let mut times = Vec::new();
+    for nth in 0..STARTS {
+        let pid = window_shown(process, nth).await?.to_string();
+        let killed = Instant::now();
+        std::process::Command::new("kill")
+            .args(["-KILL", &pid])
+            .status()?;
+        window_shown(process, nth + 1).await?;
+        times.push(killed.elapsed());
+        tokio::time::sleep(WINDOW_RESTS).await;
+    }
+    Ok(times)
+}
+
+/// Waits for the process's window with this number, from 0; answers its process id.
+async fn window_shown(process: &Process, nth: usize) -> anyhow::Result<u64> {
+    let started = Instant::now();
     loop {
-        let said = process.said();
-        if said.contains(WINDOW_SHOWN) {
-            return Ok(process.age());
+        if let Some(pid) = process.windows().get(nth) {
+            return Ok(*pid);
         }
-        if process.age() > READY_LIMIT || said.contains("no window") {
+        let said = process.said();
+        if started.elapsed() > READY_LIMIT || said.contains("no window") {
             bail!("{}", said.lines().last().unwrap_or_default());
         }
         tokio::time::sleep(WINDOW_LOOK).await;

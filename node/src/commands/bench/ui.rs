@@ -23,9 +23,10 @@ use ui::{Context, Event, Key, Modifiers};
 
 use super::promotions::store;
 use super::sale::Shelf;
-use super::store::{IDLE_FOR, first_frames, say, start_process};
-use crate::commands::lane::{LaneArgs, window};
+use super::store::{IDLE_FOR, SETTLE_LIMIT, first_frames, say, start_process, window_returns};
+use crate::commands::lane::{LaneArgs, WindowServer};
 use crate::commands::store::create;
+use crate::commands::window::{self, WindowArgs};
 use crate::production::{LaneOptions, released, start_lane};
 use crate::report::Report;
 
@@ -116,11 +117,13 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
         dir: folder.clone(),
         ..LaneArgs::default()
     };
-    let (shown, running) = window::show(&runtime, &lane, Some(running), types);
-    shown?;
-    if let Some(running) = running {
-        runtime.block_on(running.close());
-    }
+    let server = runtime.block_on(WindowServer::start(&lane, Some(running)));
+    let window = WindowArgs {
+        dir: folder.clone(),
+        ..WindowArgs::default()
+    };
+    window::show(&runtime, &window, types)?;
+    runtime.block_on(server.close());
     figures.extend(key_figures(
         &times.lock().unwrap_or_else(PoisonError::into_inner),
     ));
@@ -276,8 +279,10 @@ async fn starts(folder: &Path) -> anyhow::Result<Vec<Figure>> {
     tokio::time::sleep(IDLE_FOR).await;
     let used = lane.process.cpu_time().unwrap_or_default() - before;
     let used = 100.0 * used.as_secs_f64() / IDLE_FOR.as_secs_f64();
-    lane.process.kill();
+    let returns = window_returns(&lane.process).await?;
+    lane.process.close(SETTLE_LIMIT).await;
     Ok(vec![
+        Figure::times("window killed → back on the screen", &returns, None),
         Figure::times("start → first frame on the screen", &frames, None),
         Figure::of("resident memory with the window", "MB", memory, None),
         Figure::of(
