@@ -480,6 +480,7 @@ impl Store {
             printer: None,
             scale: None,
             signer: None,
+            mailer: None,
         };
         let started_at = Instant::now();
         let Some(started) = self.executor.call(id, Lane::start(parts)).await else {

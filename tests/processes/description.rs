@@ -237,6 +237,7 @@ fn a_lane_takes_and_answers_what_it_describes() {
         assert_eq!(status, StatusCode::NOT_FOUND);
 
         api.refused("/v1/printer/papers", json!({ "receipt": receipt })).await;
+        api.refused("/v1/emails", json!({ "receipt": receipt })).await;
         api.refused("/v1/printer/papers/1/cancel", Value::Null).await;
         api.refused("/v1/printer/papers/elsewhere", json!({})).await;
         let pins = json!({ "pin": cashiers_pin, "new_pin": "73919" });

@@ -14,6 +14,7 @@ mod full_disk;
 mod goods;
 mod json;
 mod limits;
+mod mail;
 mod members;
 mod other_stores;
 mod printing;

@@ -85,6 +85,7 @@ pub enum Action {
     Lock,
     Print,
     GiftReceipt,
+    Email,
     Approvals,
     /// How the lanes, head office and the devices stand.
     State,
@@ -320,6 +321,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::TakeBack, "do-take-back", Icon::X).key(Key::CtrlDelete)
         .gives(&["void-tender", "void-coupon", "void-discount"]),
     row(Action::Print, "do-print", Icon::Printer).key(Key::Ctrl('P')).gives(&["print"]),
+    row(Action::Email, "do-email", Icon::Mail).key(Key::Ctrl('M')).gives(&["email"]),
     row(Action::GiftReceipt, "do-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).gives(&["print"]),
     row(Action::Approvals, "do-approvals", Icon::MessageSquare).key(Key::Ctrl('A')).gives(&["approve", "ask-approval", "approved"]),
     row(Action::Up, "do-up", Icon::ArrowUp).key(Key::Up).everywhere(),

@@ -74,6 +74,10 @@ pub enum Purpose {
         currencies: Vec<Currency>,
     },
     PriceWith,
+    Email {
+        receipt: String,
+        has_customer: bool,
+    },
     RefundOtherwise,
     LeaveCard,
     OpenDrawer,
@@ -110,7 +114,7 @@ pub enum Purpose {
         asks_tax: bool,
     },
     JoinShop,
-    /// FirstGoods that were scanned and have no name yet.
+    /// Goods that were scanned and have no name yet.
     NewItem {
         code: String,
     },
@@ -344,6 +348,7 @@ impl Purpose {
             Purpose::NewShop { .. } => "first-new",
             Purpose::JoinShop => "first-join",
             Purpose::NewItem { .. } => "do-name-item",
+            Purpose::Email { .. } => "do-email",
         }
     }
 
@@ -513,6 +518,10 @@ impl Purpose {
                 begin.into_iter().chain(tax).chain(person).collect()
             }
             Purpose::JoinShop => vec![f.text("first-code"), f.text("first-lane")],
+            Purpose::Email { has_customer, .. } => vec![match has_customer {
+                true => f.optional("ask-email-other", FieldKind::Text),
+                false => f.text("ask-email"),
+            }],
             Purpose::NewItem { .. } => vec![f.text("ask-item-name"), f.number("ask-price")],
             _ => return None,
         })
@@ -551,6 +560,10 @@ impl Purpose {
                     code: text(values, 0),
                     lane_name: text(values, 1),
                 }));
+            }
+            Purpose::Email { receipt, .. } => {
+                let (receipt, to) = (receipt.clone(), text(values, 0));
+                return Some(FormResult::Query(Query::Email { receipt, to }));
             }
             Purpose::NewItem { code } => {
                 return Some(FormResult::Query(Query::AddItem {

@@ -58,6 +58,11 @@ pub enum Query {
         receipt: String,
         paper: Paper,
     },
+    /// Sends a receipt by e-mail; with an empty address, to its customer.
+    Email {
+        receipt: String,
+        to: String,
+    },
     /// Has what waits for this lane's printer printed at another lane.
     PrintElsewhere,
     /// Asks others to approve a command, for a reason that counts where it has none of its own.
@@ -108,7 +113,7 @@ pub enum Query {
 
 impl Query {
     /// The names of all queries.
-    pub const NAMES: [&str; 21] = [
+    pub const NAMES: [&str; 22] = [
         "items",
         "tiles",
         "customers",
@@ -122,6 +127,7 @@ impl Query {
         "report-x",
         "exceptions",
         "print",
+        "email",
         "print-elsewhere",
         "ask-approval",
         "approve",
@@ -148,6 +154,7 @@ impl Query {
             Query::ReportX => "report-x",
             Query::Exceptions => "exceptions",
             Query::Print { .. } => "print",
+            Query::Email { .. } => "email",
             Query::PrintElsewhere => "print-elsewhere",
             Query::AskApproval { .. } => "ask-approval",
             Query::Approve { .. } => "approve",
@@ -211,6 +218,8 @@ pub enum QueryReply {
     /// In a sentence each.
     Exceptions(Vec<String>),
     Printing,
+    /// The address that a receipt is queued for.
+    Emailing(String),
     /// Where the papers come out.
     Sent(String),
     Asked(Box<ApprovalAsked>),

@@ -315,7 +315,7 @@ fn is_phone(text: &str) -> bool {
 }
 
 /// Whether it looks like an e-mail address; not whether it exists.
-fn is_email(text: &str) -> bool {
+pub fn is_email(text: &str) -> bool {
     let sound = |c: char| !c.is_control() && !c.is_whitespace() && c != '@';
     let parts = text.split_once('@');
     let (name, host) = parts.unwrap_or_default();

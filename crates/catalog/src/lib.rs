@@ -11,6 +11,7 @@ mod customer;
 mod gs1;
 mod import;
 mod item;
+mod mail;
 mod people;
 mod record;
 mod scan;
@@ -20,13 +21,16 @@ mod tender_rule;
 pub use attributes::Attributes;
 pub use code::{CodeError, EmbeddedLayout, Embeds, Gtin, ItemCode};
 pub use coupon::{Least, Purchase, PurchaseRule, Purchases};
-pub use customer::{Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier};
+pub use customer::{
+    Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
+};
 pub use i18n::Language;
 pub use import::{Import, ImportKind, ImportProblem, MapPin};
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, PriceSince, Selling, TaxCategory,
     TaxHoliday, TaxId, TaxPart, TaxThreshold,
 };
+pub use mail::{MailSecurity, MailServer};
 pub use people::{Employee, EmployeeId, Role, RoleLimits};
 pub use record::{BookVersion, Recall, Record, Reference};
 pub use scan::{CodeRules, CouponCode, Marks, ScannedCode, ScannedItem};

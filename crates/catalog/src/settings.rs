@@ -10,6 +10,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema, schema_for};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use crate::mail::MailServer;
 use crate::{EmbeddedLayout, Language, Role, RoleLimits, TenderRule};
 
 /// The settings of a store. What is left out has its default: `false`, 0 or empty, unless another one is named.
@@ -34,6 +35,9 @@ pub struct Settings {
     /// the receipt's barcode says, its number and the store's mark; empty for none.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub receipt_qr: String,
+    /// The server for receipts by e-mail.
+    #[serde(skip_serializing_if = "MailServer::is_default")]
+    pub mail: Box<MailServer>,
     /// The language of papers and answers, with its numbers and dates.
     #[serde(skip_serializing_if = "Language::is_default")]
     #[schemars(!skip_serializing_if)]
@@ -375,6 +379,7 @@ impl Default for Settings {
             receipt_footer: "Thank you. Please come again.".to_owned(),
             receipt_logo: String::new(),
             receipt_qr: String::new(),
+            mail: Box::default(),
             language: Language::default(),
             receipts_on_request: false,
             papers_elsewhere_after_s: 0,

@@ -535,6 +535,10 @@ unsent-other-release = andere Version
 unsent-just-started = sie oder diese Kasse ist gerade erst gestartet: gleich noch einmal versuchen
 unsent-no-printer = kein Drucker
 unsent-full = dort warten schon zu viele Ausdrucke
+mail-no-server = In den Einstellungen fehlt ein Mailserver. Drucken Sie den Beleg stattdessen.
+mail-no-address = Das ist keine E-Mail-Adresse. Beispiel: name@example.com.
+mail-full = Zu viele E-Mails warten. Drucken Sie den Beleg stattdessen.
+mail-waiting = Wartende E-Mail-Belege: { $count }. Der Versand wird erneut versucht ({ $why }).
 unsent-papers = { $count ->
     [one] 1 Ausdruck kommt
    *[other] { $count } Ausdrucke kommen

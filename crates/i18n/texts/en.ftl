@@ -535,6 +535,10 @@ unsent-other-release = it has another release
 unsent-just-started = it or this lane has just started: try again in a moment
 unsent-no-printer = it has no printer
 unsent-full = too many papers are waiting there
+mail-no-server = The store’s settings name no mail server. Print the receipt instead.
+mail-no-address = That is not an e-mail address. Type it like name@example.com.
+mail-full = Too many e-mails are waiting. Print the receipt instead.
+mail-waiting = E-mail receipts waiting: { $count }. Sending will be tried again ({ $why }).
 unsent-papers = { $count ->
     [one] 1 paper
    *[other] { $count } papers

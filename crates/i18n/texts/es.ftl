@@ -535,6 +535,10 @@ unsent-other-release = tiene otra versión
 unsent-just-started = ella o esta caja acaba de arrancar: inténtelo de nuevo enseguida
 unsent-no-printer = no tiene impresora
 unsent-full = allí ya hay demasiadas impresiones en espera
+mail-no-server = No hay un servidor de correo configurado. Imprima el ticket.
+mail-no-address = No es una dirección de correo. Ejemplo: nombre@example.com.
+mail-full = Hay demasiados correos en espera. Imprima el ticket.
+mail-waiting = Tickets pendientes de envío: { $count }. Se volverá a intentar ({ $why }).
 unsent-papers = { $count ->
     [one] 1 documento saldrá
    *[other] { $count } documentos saldrán

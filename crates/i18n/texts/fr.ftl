@@ -535,6 +535,10 @@ unsent-other-release = autre version
 unsent-just-started = elle ou cette caisse vient de démarrer : réessayez dans un instant
 unsent-no-printer = pas d'imprimante
 unsent-full = trop d'impressions y attendent déjà
+mail-no-server = Aucun serveur de messagerie n’est configuré. Imprimez plutôt le ticket.
+mail-no-address = Ce n’est pas une adresse e-mail. Exemple : nom@example.com.
+mail-full = Trop d’e-mails sont en attente. Imprimez plutôt le ticket.
+mail-waiting = Tickets en attente d’envoi : { $count }. L’envoi sera retenté ({ $why }).
 unsent-papers = { $count ->
     [one] 1 document sortira
    *[other] { $count } documents sortiront

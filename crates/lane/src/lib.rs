@@ -40,6 +40,7 @@ pub use consensus::LogLimits;
 pub use head_office::vet;
 pub use identity::{Identity, IdentityError, LANE_FILE, Recovering};
 pub use peripherals::cards::{CardTerminal, TerminalReach};
+pub use peripherals::mail::{Email, MailError, Mailer};
 pub use peripherals::print::{
     CameOut, NotKept, NotPrinted, NotSent, PapersSent, PrintHandle, ReceiptPrinter,
     receipt_on_paper, report_names, z_on_paper,

@@ -3,6 +3,7 @@
 //! None of them holds a sale up: each does what stands in the journal already.
 
 pub mod cards;
+pub mod mail;
 pub mod print;
 pub mod reprint_log;
 pub mod signing;
@@ -14,6 +15,7 @@ use crate::register::RegisterHandle;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::start::{LaneParts, Tasks};
 use cards::CardTerminalActor;
+use mail::MailQueue;
 use print::{Elsewhere, PrintHandle, PrintParts, PrintSpooler};
 use reprint_log::ReprintLog;
 use signing::{FiscalSigner, Signatures};
@@ -21,6 +23,7 @@ use signing::{FiscalSigner, Signatures};
 /// The ways to the devices.
 pub struct Peripherals {
     pub papers: Arc<ReprintLog>,
+    pub mail: Option<Arc<MailQueue>>,
     pub print: PrintHandle,
     pub elsewhere: Elsewhere,
     pub signatures: Signatures,
@@ -64,7 +67,15 @@ pub fn start(
     if let Some(terminal) = parts.terminal.clone() {
         tasks.run(CardTerminalActor::new(core.clone(), terminal, register.clone()).run());
     }
+    let mail = parts.mailer.clone().and_then(|mailer| {
+        let queue = MailQueue::open(core.clone())
+            .inspect_err(|error| tracing::error!(%error, "no e-mail can be sent"))
+            .ok()?;
+        tasks.run(queue.clone().run(mailer));
+        Some(queue)
+    });
     Peripherals {
+        mail,
         papers,
         print,
         elsewhere,

@@ -32,16 +32,8 @@ impl Lane {
     /// Answers a query. Whoever may have a report, approve or print is decided as for every other way in.
     pub async fn ask(&self, query: Query) -> Result<QueryReply, Problem> {
         match query {
-            Query::Items { words } => self
-                .search(&words)
-                .await
-                .map(QueryReply::Items)
-                .map_err(unavailable),
-            Query::Tiles => self
-                .tiles()
-                .await
-                .map(QueryReply::Tiles)
-                .map_err(unavailable),
+            Query::Items { words } => reply(self.search(&words).await, QueryReply::Items),
+            Query::Tiles => reply(self.tiles().await, QueryReply::Tiles),
             Query::Customers { words } => {
                 let found = self.customers(&words).await.map_err(unavailable)?;
                 Ok(QueryReply::Customers(
@@ -71,6 +63,10 @@ impl Lane {
             Query::ReportX => self.report_x(),
             Query::Exceptions => self.exceptions(),
             Query::Print { receipt, paper } => self.print_paper(&receipt, paper).await,
+            Query::Email { receipt, to } => self
+                .email_receipt(&receipt, &to)
+                .await
+                .map(QueryReply::Emailing),
             Query::PrintElsewhere => match self.print_elsewhere(None).await {
                 Ok(sent) => Ok(QueryReply::Sent(sent.said(self.language()))),
                 Err(error) => Err(unavailable(error.said(self.language()))),
@@ -137,7 +133,7 @@ impl Lane {
     }
 
     /// Who is signed in, if they may do what a role may.
-    fn needs(&self, role: Role) -> Result<Cashier, Problem> {
+    pub(crate) fn needs(&self, role: Role) -> Result<Cashier, Problem> {
         match self.working().cashier {
             None => Err(self.refusal(Refusal::NotSignedIn)),
             Some(cashier) if cashier.role < role => {
@@ -211,11 +207,11 @@ impl Lane {
         Problem::refused(refusal, self.language())
     }
 
-    fn missing(&self, what: i18n::Text) -> Problem {
+    pub(crate) fn missing(&self, what: i18n::Text) -> Problem {
         unavailable(what.said(self.language()))
     }
 
-    fn not_kept(&self, error: &NotKept) -> Problem {
+    pub(crate) fn not_kept(&self, error: &NotKept) -> Problem {
         unavailable(error.said(self.language()))
     }
 
@@ -319,6 +315,10 @@ impl Lane {
     }
 }
 
+fn reply<T>(read: Result<T, LaneError>, kind: fn(T) -> QueryReply) -> Result<QueryReply, Problem> {
+    read.map(kind).map_err(unavailable)
+}
+
 fn has_no_barcode(item: &Item) -> bool {
     !item
         .codes
@@ -326,7 +326,7 @@ fn has_no_barcode(item: &Item) -> bool {
         .any(|code| matches!(code, ItemCode::Gtin(_)))
 }
 
-fn unavailable(error: impl ToString) -> Problem {
+pub(crate) fn unavailable(error: impl ToString) -> Problem {
     Problem::Unavailable {
         message: error.to_string(),
     }

@@ -51,6 +51,8 @@ pub struct LaneParts {
     pub terminal: Option<Arc<dyn CardTerminal>>,
     /// The receipt printer at the lane, where there is one.
     pub printer: Option<Arc<dyn ReceiptPrinter>>,
+    /// The way to the store's mail server.
+    pub mailer: Option<Arc<dyn crate::Mailer>>,
     /// The scale at the lane, where there is one.
     pub scale: Option<Arc<dyn Scale>>,
     /// What signs the lane's receipts, where the law wants that.

@@ -9,6 +9,7 @@ use tokio::sync::watch;
 
 use crate::Core;
 use crate::peripherals::Peripherals;
+use crate::peripherals::mail::MailQueue;
 use crate::start::{LaneParts, Tasks};
 
 /// What is looked at.
@@ -17,6 +18,7 @@ struct Watched {
     first: Option<String>,
     discovery: Arc<dyn Discovery>,
     core: Core,
+    mail: Option<Arc<MailQueue>>,
     /// Why receipts are not signed that should be.
     unsigned: watch::Receiver<Option<String>>,
 }
@@ -47,6 +49,7 @@ impl Watched {
                 .clone()
                 .into_iter()
                 .chain(self.damage())
+                .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
                 .chain(self.discovery.unavailable())
                 .chain(self.unsigned())
                 .collect();
@@ -72,6 +75,7 @@ pub fn start(
     let watched = Watched {
         core: core.clone(),
         first: damage,
+        mail: peripherals.mail.clone(),
         discovery: parts.discovery.clone(),
         unsigned: peripherals.signatures.trouble.clone(),
     };

@@ -5,6 +5,7 @@
 
 mod discovery;
 mod logs;
+mod mail;
 mod place;
 mod printer;
 mod scale;
@@ -313,6 +314,7 @@ async fn start_on(
         supports: ledger::CLUSTER_VERSION,
         terminal,
         printer,
+        mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
         scale: options.scale.clone().map(scale_at),
         signer,
     })

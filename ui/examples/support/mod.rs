@@ -560,6 +560,7 @@ impl Inside {
                 }
                 false => Err(missing("This lane has no printer.")),
             },
+            Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
             Query::PrintElsewhere => {
                 if let Some(printer) = &mut self.printer {
                     printer.waiting = 0;

@@ -36,6 +36,7 @@ pub(super) fn act(model: &mut Model, action: Action) {
         Action::Day => menu(model, Menu::Day),
         Action::Print => print(model, Paper::Receipt),
         Action::GiftReceipt => print(model, Paper::GiftReceipt),
+        Action::Email => email(model),
         Action::Approvals => lists::approvals(model),
         Action::State => lists::state(model),
         Action::Invite => await_answer(model, Query::Invite),
@@ -390,6 +391,17 @@ fn price_check(model: &mut Model) {
         Some(code) => await_answer(model, Query::Price { code }),
         None => open_form(model, Purpose::PriceCheck),
     }
+}
+
+fn email(model: &mut Model) {
+    let Some(receipt) = model.receipt_in_hand() else {
+        return tell(model, "told-no-receipt", &[], "");
+    };
+    let purpose = Purpose::Email {
+        receipt: receipt.id.clone(),
+        has_customer: receipt.customer.is_some(),
+    };
+    open_form(model, purpose);
 }
 
 fn print(model: &mut Model, paper: Paper) {

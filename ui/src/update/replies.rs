@@ -55,6 +55,7 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
             tell(model, "told-gift-card", &[("holds", &holds)], "");
         }
         Ok(QueryReply::Printing) => tell(model, "told-printing", &[], "told-printing-hint"),
+        Ok(QueryReply::Emailing(to)) => tell(model, "told-emailing", &[("address", &to)], ""),
         Ok(QueryReply::Sent(where_to)) => notify(model, NoticeKind::Info, &where_to, ""),
         Ok(QueryReply::Asked(asked)) => {
             if let Some(pending) = &mut model.pending {

@@ -105,7 +105,7 @@ fn paid_with(c: &Canvas<'_>, receipt: &Receipt) -> String {
 
 fn show_keys(c: &mut Canvas<'_>, rect: Rect) {
     let ink = c.look.on_go;
-    let places: Vec<Rect> = grid(rect, 5, 1).collect();
+    let places: Vec<Rect> = grid(rect, 6, 1).collect();
     let next = c.say("next-customer");
     if c.button(
         places[0].union(places[1]),
@@ -113,11 +113,12 @@ fn show_keys(c: &mut Canvas<'_>, rect: Rect) {
     ) {
         c.out.push(Message::Do(Action::Submit));
     }
-    for (place, action) in
-        places[2..]
-            .iter()
-            .zip([Action::Print, Action::GiftReceipt, Action::VoidReceipt])
-    {
+    for (place, action) in places[2..].iter().zip([
+        Action::Print,
+        Action::Email,
+        Action::GiftReceipt,
+        Action::VoidReceipt,
+    ]) {
         let row = info(action);
         let label = c.say(row.text);
         let mut button = Button::new(label)

@@ -1,4 +1,4 @@
-//! The part of the local API about the lane's printer.
+//! The part of the local API about the lane's printer, and receipts by e-mail.
 
 use api::{PrinterStatus, Problem};
 use axum::Json;
@@ -36,6 +36,11 @@ pub(super) fn routes() -> Vec<Route> {
             "Prints everything that waits at another lane. If nobody can say whether a paper \
              arrived there, it comes out here, marked as a reprint.",
             elsewhere,
+        ),
+        Route::post(
+            "/v1/emails",
+            "Sends a receipt by e-mail. It waits at this lane until the mail server takes it.",
+            email,
         ),
     ]
 }
@@ -177,4 +182,29 @@ async fn cancel(
         Some(false) => Err(not_found(&local, missing::PAPER)),
         None => Err(not_kept(&local, &NotKept::Closing)),
     }
+}
+
+/// A receipt and who gets it.
+#[derive(Deserialize, JsonSchema)]
+struct EmailRequest {
+    /// Its number.
+    receipt: String,
+    /// If it is left out, the address of the receipt's customer.
+    #[serde(default)]
+    to: String,
+}
+
+/// Who gets an e-mail.
+#[derive(Serialize, JsonSchema)]
+struct Recipient {
+    to: String,
+}
+
+async fn email(
+    State(local): Shared,
+    Json(asked): Json<EmailRequest>,
+) -> Result<Json<Recipient>, Failure> {
+    let to = local.lane.email_receipt(&asked.receipt, &asked.to).await;
+    to.map(|to| Json(Recipient { to }))
+        .map_err(|problem| Failure(StatusCode::CONFLICT, problem))
 }

@@ -44,6 +44,9 @@ pub fn unsound(settings: &Settings) -> Option<String> {
             settings.time_zone
         ));
     }
+    if let Some(fault) = settings.mail.fault() {
+        return Some(fault.to_owned());
+    }
     if !settings.unreceipted_returns.is_sound() {
         return Some(format!(
             "unreceipted_returns has a limit below zero, or a tender that gives no money back: write \

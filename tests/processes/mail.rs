@@ -1,0 +1,88 @@
+//! Receipts by e-mail, against a mail server on a real socket.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Sender, channel};
+
+use serde_json::json;
+
+use crate::common::{LIMIT, Lane, Store, plain_items, runtime};
+
+/// Takes messages for everybody but `nobody`.
+fn serve(mut stream: &TcpStream, inbox: &Sender<String>) -> std::io::Result<()> {
+    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
+    stream.write_all(b"220 ready\r\n")?;
+    while let Some(line) = lines.next() {
+        if line == "DATA" {
+            stream.write_all(b"354 go on\r\n")?;
+            let message: Vec<String> = lines.by_ref().take_while(|line| line != ".").collect();
+            let _ = inbox.send(message.join("\n"));
+        }
+        let reply = if line.contains("nobody@") {
+            "550 no such user\r\n"
+        } else {
+            "250 ok\r\n"
+        };
+        stream.write_all(reply.as_bytes())?;
+    }
+    Ok(())
+}
+
+async fn is_queued(lane: &Lane, to: &str) -> bool {
+    let read = |file| std::fs::read_to_string(lane.folder.join(file)).expect("the lane runs");
+    let address: api::ApiAddress = serde_json::from_str(&read(api::API_FILE)).expect("an address");
+    let client = reqwest::Client::builder()
+        .no_proxy()
+        .build()
+        .expect("a client");
+    let request = client
+        .post(address.url + "/v1/emails")
+        .bearer_auth(read(api::TOKEN_FILE))
+        .json(&json!({ "receipt": "1-000001", "to": to }));
+    request
+        .send()
+        .await
+        .expect("an answer")
+        .status()
+        .is_success()
+}
+
+#[test]
+fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let port = listener.local_addr().expect("an address").port();
+    let (online, (inbox, arrived)) = (Arc::new(AtomicBool::new(false)), channel());
+    let is_online = online.clone();
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            if is_online.load(Ordering::SeqCst) {
+                let _ = serve(&stream, &inbox);
+            }
+        }
+    });
+    runtime().block_on(async {
+        let mut store = Store::start(1, false).await;
+        let lane = &mut store.lanes[0];
+        lane.sign_in().await;
+        lane.sell(&plain_items(1)[0]).await;
+        assert!(!is_queued(lane, "ada@example.com").await, "no server yet");
+        let settings = format!("[mail]\nserver = '127.0.0.1'\nport = {port}\nsecurity = 'none'\nfrom = 'shop@example.com'");
+        lane.client.import(Some("settings"), settings.into_bytes(), &mut |_| ()).await.expect("settings");
+        assert!(!is_queued(lane, "ada").await);
+        assert!(is_queued(lane, "nobody@example.com").await);
+        assert!(is_queued(lane, "ada@example.com").await);
+        let warns = |words: &'static str| move |status: &api::LaneStatus| status.warnings.iter().any(|warning| warning.contains(words));
+        lane.wait("both wait", warns("waiting: 2")).await;
+        lane.crash_and_restart().await;
+        online.store(true, Ordering::SeqCst);
+        let message = arrived.recv_timeout(LIMIT).expect("the e-mail");
+        for part in ["To: ada@example.com", "1-000001", "text/plain", "text/html"] {
+            assert!(message.contains(part), "{part}: {message}");
+        }
+        lane.wait("the wrong address is told", warns("no such user")).await;
+        lane.wait("it alone waits", warns("waiting: 1")).await;
+        assert!(arrived.try_recv().is_err());
+    });
+}
