@@ -29,3 +29,4 @@ mod strangers;
 mod training;
 mod verify;
 mod window;
+mod window_day;

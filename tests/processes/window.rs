@@ -213,6 +213,32 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     stop(&mut process);
 }
 
+#[test]
+fn a_register_joins_a_store_at_its_window() {
+    let Some(screen) = Screen::new() else {
+        return;
+    };
+    let runtime = runtime();
+    let store = runtime.block_on(Store::start(1, false));
+    let invitation = runtime
+        .block_on(store.lanes[0].client.invite())
+        .expect("a code");
+    let peers: Vec<&str> = invitation
+        .addresses
+        .iter()
+        .flat_map(|address| ["--peer", address])
+        .collect();
+    let folder = store.lane_folder(2);
+    let mut register = screen.register(&folder, &peers);
+    screen.window(&register, 0);
+    screen.enter(&["1", "2", &invitation.code, "Bakery"]);
+    let view = runtime.block_on(shown(&folder, "the store's goods", |view| {
+        view.status.items > 0
+    }));
+    assert_eq!((view.lane_number, view.lane_name.as_str()), (2, "Bakery"));
+    stop(&mut register);
+}
+
 fn kill(pid: u64) {
     let killed = Command::new("kill")
         .args(["-KILL", &pid.to_string()])

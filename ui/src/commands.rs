@@ -108,6 +108,7 @@ pub enum Action {
     CustomerDisplay,
     Look,
     Letters,
+    Calibrate,
     SignOut,
     OpenDrawer,
     AssignDrawer,
@@ -353,6 +354,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Fullscreen, "do-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere().within(&[Menu::More]),
     row(Action::Lock, "do-lock", Icon::Lock).key(Key::Ctrl('L')).within(&[Menu::More]).gives(&["prove"]),
     row(Action::SignOut, "do-sign-out", Icon::LogOut).within(&[Menu::More]).gives(&["sign-out"]),
+    row(Action::Calibrate, "do-calibrate", Icon::Ruler).everywhere().within(&[Menu::More]),
 
     row(Action::NoSale, "do-no-sale", Icon::PackageOpen).within(&[Menu::Drawer]).gives(&["no-sale"]),
     row(Action::Drop, "do-drop", Icon::ArrowDownToLine).within(&[Menu::Drawer]).gives(&["drop"]),

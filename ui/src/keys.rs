@@ -74,6 +74,7 @@ fn with_control(key: egui::Key) -> Option<Key> {
         egui::Key::F => Key::Ctrl('F'),
         egui::Key::G => Key::Ctrl('G'),
         egui::Key::L => Key::Ctrl('L'),
+        egui::Key::M => Key::Ctrl('M'),
         egui::Key::P => Key::Ctrl('P'),
         egui::Key::Delete => Key::CtrlDelete,
         _ => return None,

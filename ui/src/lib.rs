@@ -5,8 +5,8 @@
 //! table ([`commands`]) drives buttons, keys and help; what needs more than a key is a [`form`]; one file has
 //! every colour and size ([`theme`]), and one the way to every text ([`words`]).
 //!
-//! The window holds no sale: a lane does, behind [`api::Lane`]. Nothing here reads a clock, a file or
-//! the network.
+//! The window holds no sale: a lane does, behind [`api::LanePort`]. Nothing here reads a clock or the network,
+//! and no file but the one that says how this screen looks.
 
 mod bare_x11;
 pub mod checkout;
@@ -15,6 +15,7 @@ pub mod entry;
 pub mod fit;
 pub mod form;
 pub mod keys;
+mod memory;
 pub mod message;
 pub mod model;
 pub mod numbers;

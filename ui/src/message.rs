@@ -38,6 +38,8 @@ pub enum Message {
     SignInAs(String),
     /// The window is to be closed.
     CloseAsked,
+    /// The customer's display has no place.
+    NoSecondScreen,
     /// The lane said something.
     Lane(Update),
     /// So many milliseconds the window has been open.

@@ -9,6 +9,7 @@ use catalog::Language;
 use devices::{PrintKind, ReceiptStyle, document, text_of};
 use money::{Money, Unit};
 use sale::{ApprovalAsked, CardOpen, Cart, CartPhase, Command, Line, LocalTime, Pin, Receipt};
+use serde::{Deserialize, Serialize};
 
 use crate::commands::{Action, Situation};
 use crate::entry::EntryText;
@@ -155,7 +156,7 @@ pub struct PendingApproval {
 }
 
 /// A set of colours.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Scheme {
     #[default]
     Light,
@@ -164,7 +165,7 @@ pub enum Scheme {
 }
 
 /// How large letters and keys are.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TextScale {
     #[default]
     Plain,
@@ -173,10 +174,12 @@ pub enum TextScale {
 }
 
 /// How the window looks, which is nobody's business but that of who stands before it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Look {
     pub scheme: Scheme,
     pub scale: TextScale,
+    /// How wide a bank card is on this screen, in points at zoom 1; none until somebody has measured it.
+    pub card_width: Option<u16>,
     /// A second window shows the customer what is sold.
     pub customer_display: bool,
 }
@@ -239,6 +242,8 @@ pub struct Model {
     pub scrolled: f32,
     /// What is known of the customer of the sale.
     pub customer: Option<Box<CustomerKnown>>,
+    /// What naming the customer took off the sale, until that is said.
+    pub customer_saving: Option<Money>,
     /// Goods without a barcode, by department.
     pub tiles: Vec<(String, Vec<ItemFound>)>,
     /// The items of this version have their tiles.
@@ -308,6 +313,32 @@ impl Model {
         let lines = self.lines();
         let fresh = lines.iter().find(|line| Some(line.number) == self.fresh);
         fresh.or(lines.last()).copied()
+    }
+
+    /// The lines as they are shown: scans of the same goods, one after the other, make one row. While the cashier
+    /// marks lines, each has its own.
+    pub fn rows(&self) -> Vec<Vec<&Line>> {
+        let is_plain = |line: &Line| {
+            line.quantity.pieces().is_some_and(|pieces| pieces > 0)
+                && line.price_override.is_none()
+                && line.detail.returned.is_none()
+        };
+        let alike = |one: &&Line, next: &&Line| {
+            self.selected.is_none()
+                && is_plain(one)
+                && is_plain(next)
+                && (&one.code, one.unit_price, &one.detail)
+                    == (&next.code, next.unit_price, &next.detail)
+        };
+        self.lines().chunk_by(alike).map(<[_]>::to_vec).collect()
+    }
+
+    /// The row that shows a line.
+    pub fn row_of(&self, line: u32) -> Vec<&Line> {
+        self.rows()
+            .into_iter()
+            .find(|row| row.iter().any(|of| of.number == line))
+            .unwrap_or_default()
     }
 
     /// The line that the next line command is about.

@@ -24,6 +24,10 @@ pub enum Panel {
         code: String,
         about: String,
     },
+    /// A frame to be made as wide as a bank card, in points at zoom 1.
+    Calibration {
+        width: u16,
+    },
     /// What each key does.
     Help,
 }
@@ -155,6 +159,19 @@ impl Returning {
             true => self.back.remove(&line.line),
             false => self.back.insert(line.line, back),
         };
+    }
+
+    /// The place of a line that sold this code and has something left to mark.
+    pub fn place_of(&self, code: &str) -> Option<usize> {
+        self.found.returns.iter().position(|left| {
+            let is_it = self
+                .found
+                .receipt
+                .lines
+                .iter()
+                .any(|line| line.number == left.line && line.code == code);
+            is_it && self.back.get(&left.line).copied().unwrap_or(0) < left.left_milli
+        })
     }
 
     /// The lines that come back, each with how much of it where that is not all that is left.

@@ -78,7 +78,10 @@ pub fn printer_words(view: &LaneView, printer: &PrinterStatus) -> Option<String>
 pub fn state_rows(view: &LaneView) -> Vec<(String, String)> {
     let language = view.language;
     let plain = |id| say(language, id).to_owned();
-    let mut rows: Vec<(String, String)> = Vec::new();
+    let warnings = view.status.warnings.iter();
+    let mut rows: Vec<_> = warnings
+        .map(|warning| (plain("warning"), warning.clone()))
+        .collect();
     for lane in &view.status.lanes {
         let how = match (lane.this_lane, lane.reachable) {
             (true, _) => plain("lane-this"),
@@ -105,8 +108,6 @@ pub fn state_rows(view: &LaneView) -> Vec<(String, String)> {
     if let Some(words) = printer.and_then(|printer| printer_words(view, printer)) {
         rows.push((plain("printer"), words));
     }
-    let warnings = view.status.warnings.iter();
-    rows.extend(warnings.map(|warning| (plain("warning"), warning.clone())));
     rows
 }
 

@@ -25,6 +25,11 @@ use crate::words::fill;
 /// How far Page Up and Page Down go.
 const PAGE_ROWS: isize = 6;
 
+/// How wide a bank card is on screens of 60, 96 and 270 points an inch.
+const CARD_WIDTH_MIN: u16 = 200;
+const CARD_WIDTH_USUAL: u16 = 324;
+const CARD_WIDTH_MAX: u16 = 910;
+
 /// How far one row of a text scrolls, in points.
 const ROW_POINTS: f32 = 20.0;
 
@@ -55,6 +60,10 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         Message::Dismiss(place) => dismiss(model, place),
         Message::SignInAs(number) => model.signing_in = Some(number),
         Message::CloseAsked => open_form(model, Purpose::CloseWindow),
+        Message::NoSecondScreen => {
+            model.look.customer_display = false;
+            tell(model, "told-no-second-screen", &[], "");
+        }
         Message::Lane(update) => answers::take(model, update),
         Message::Clock(ms) => model.clock_ms = ms,
     }
@@ -387,6 +396,12 @@ fn step(model: &mut Model, by: isize) {
         Some(Panel::Text { .. } | Panel::Help) => {
             let by = by.clamp(-1_000, 1_000) as f32 * ROW_POINTS;
             model.scrolled = (model.scrolled + by).max(0.0);
+        }
+        Some(Panel::Calibration { width }) => {
+            let by = by.clamp(-PAGE_ROWS, PAGE_ROWS) as i16 * -2;
+            *width = width
+                .saturating_add_signed(by)
+                .clamp(CARD_WIDTH_MIN, CARD_WIDTH_MAX);
         }
         Some(Panel::Menu(_) | Panel::Code { .. }) => {}
         None => {

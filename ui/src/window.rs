@@ -1,5 +1,6 @@
 //! The window around the checkout: opened, run until it is closed, and then given back.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use api::LanePort;
@@ -10,6 +11,7 @@ use egui_system_font_provider::SystemFontProvider;
 use crate::bare_x11;
 use crate::checkout::Checkout;
 use crate::fit::fit;
+use crate::memory::ScreenMemory;
 use crate::message::Message;
 use crate::sound::Speaker;
 use crate::theme;
@@ -23,6 +25,8 @@ const SIZE_MIN: [f32; 2] = [800.0, 480.0];
 pub struct WindowOptions {
     pub title: String,
     pub fullscreen: bool,
+    /// Where its look and lock are kept across restarts.
+    pub folder: Option<PathBuf>,
 }
 
 impl Default for WindowOptions {
@@ -30,6 +34,7 @@ impl Default for WindowOptions {
         WindowOptions {
             title: "Lanemesh".to_owned(),
             fullscreen: false,
+            folder: None,
         }
     }
 }
@@ -100,8 +105,15 @@ pub fn run(
         // Whatever script a name is in: the machine's own fonts, read when one is needed.
         context.add_font_provider(Arc::new(SystemFontProvider::new()));
         let lane = make_lane(context);
+        let memory = options
+            .folder
+            .as_deref()
+            .map(ScreenMemory::read)
+            .unwrap_or_default();
         let app: Box<dyn App> = Box::new(Window {
-            checkout: Checkout::new(lane, Speaker::start()),
+            checkout: Checkout::new(lane, Speaker::start()).remembering(memory),
+            folder: options.folder.clone(),
+            memory,
             drawn: None,
             shown: Some(Box::new(shown)),
             typed: Vec::new(),
@@ -128,6 +140,9 @@ type Shown = Box<dyn FnMut(&Context, usize) -> Option<Vec<Event>>>;
 
 struct Window {
     checkout: Checkout,
+    folder: Option<PathBuf>,
+    /// As it was saved last.
+    memory: ScreenMemory,
     /// The lines of the sale in the last frame with another number of them, until it was told: it is on the screen
     /// before the next frame begins.
     drawn: Option<usize>,
@@ -144,7 +159,8 @@ impl App for Window {
             && let Some(shown) = &mut self.shown
         {
             if !std::mem::replace(&mut self.has_screen, true) {
-                bare_x11::take_over(frame);
+                self.checkout.customer_screen =
+                    Some(bare_x11::take_over(frame).unwrap_or_default());
             }
             match shown(ctx, lines) {
                 Some(typed) => self.typed.extend(typed),
@@ -158,7 +174,7 @@ impl App for Window {
             self.checkout.take(ctx, Message::CloseAsked);
         }
         self.checkout.poll(ctx);
-        fit(ctx, self.checkout.model().look.scale);
+        fit(ctx, self.checkout.model().look);
     }
 
     fn ui(&mut self, ui: &mut Ui, _: &mut Frame) {
@@ -166,6 +182,12 @@ impl App for Window {
         ui.input_mut(|input| input.events.extend(typed));
         let before = self.checkout.drawn_lines();
         self.checkout.show(ui);
+        let memory = ScreenMemory::of(self.checkout.model());
+        if std::mem::replace(&mut self.memory, memory) != memory
+            && let Some(folder) = &self.folder
+        {
+            memory.write(folder);
+        }
         let lines = self.checkout.drawn_lines();
         if self.shown.is_some() && lines != before {
             self.drawn = lines;

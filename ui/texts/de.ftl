@@ -55,6 +55,7 @@ do-training = Übung
 do-customer-display = Anzeige für Kunden
 do-look = Hell oder dunkel
 do-letters = Größere Schrift
+do-calibrate = Echte Größe
 do-fullscreen = Vollbild
 do-lock = Sperren
 do-sign-out = Abmelden
@@ -147,6 +148,7 @@ ask-weight = Gewicht; Enter fragt die Waage
 ask-serial = Seriennummer scannen
 ask-lot = Charge scannen oder tippen
 ask-piece = Scannen, was der Kunde wählt
+ask-calibrate = Bankkarte anlegen und den Rahmen gleich breit machen.
 optional = (Enter lässt es aus)
 yes = Ja
 
@@ -222,6 +224,10 @@ told-counted = Lade gezählt und geschlossen.
 told-drawer-open = Die Lade ist offen.
 told-float = Die Kasse beginnt mit { $amount }
 told-done = Erledigt.
+told-no-second-screen = Zweiten Bildschirm anschließen und die Kasse neu starten.
+told-day-closed = Der Tag ist abgeschlossen.
+told-day-unshared = Der Tag ist abgeschlossen. Noch nicht übertragen: { $count }
+told-day-unshared-hint = Diese Kasse anlassen, bis sie wieder verbunden ist.
 told-approved = Freigegeben.
 told-printing = Geht an den Drucker.
 told-emailing = Der Beleg wird an { $address } gesendet.
@@ -354,6 +360,7 @@ warning = Warnung
 
 welcome = Willkommen
 thank-you = Danke
+scan-receipt = Scannen für den Beleg
 your-change = Ihr Rückgeld
 card-or-cash = Karte oder bar?
 

@@ -55,6 +55,7 @@ do-training = Training
 do-customer-display = Customer's screen
 do-look = Light or dark
 do-letters = Larger letters
+do-calibrate = True size
 do-fullscreen = Full screen
 do-lock = Lock
 do-sign-out = Sign out
@@ -147,6 +148,7 @@ ask-weight = Weight; Enter asks the scale
 ask-serial = Scan the serial number
 ask-lot = Scan or type the lot
 ask-piece = Scan what the customer chooses
+ask-calibrate = Hold a bank card here and make the frame as wide.
 optional = (Enter leaves it out)
 yes = Yes
 
@@ -222,6 +224,10 @@ told-counted = The drawer is counted and closed.
 told-drawer-open = The drawer is open.
 told-float = The drawer begins with { $amount }
 told-done = Done.
+told-no-second-screen = Plug in a second screen and restart the register.
+told-day-closed = The day is closed.
+told-day-unshared = The day is closed. Sales not shared yet: { $count }
+told-day-unshared-hint = Leave this register on until it is connected again.
 told-approved = Approved.
 told-printing = It goes to the printer.
 told-emailing = The receipt will be sent to { $address }.
@@ -354,6 +360,7 @@ warning = Warning
 
 welcome = Welcome
 thank-you = Thank you
+scan-receipt = Scan for your receipt
 your-change = Your change
 card-or-cash = Card or cash?
 

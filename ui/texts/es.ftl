@@ -55,6 +55,7 @@ do-training = Formación
 do-customer-display = Pantalla cliente
 do-look = Claro u oscuro
 do-letters = Letra más grande
+do-calibrate = Tamaño real
 do-fullscreen = Pantalla completa
 do-lock = Bloquear
 do-sign-out = Cerrar sesión
@@ -147,6 +148,7 @@ ask-weight = Peso; Intro lee la balanza
 ask-serial = Escanee el número de serie
 ask-lot = Escanee el lote
 ask-piece = Escanee lo que elige el cliente
+ask-calibrate = Ponga aquí una tarjeta bancaria y ajuste el marco.
 optional = (Intro para omitir)
 yes = Sí
 
@@ -222,6 +224,10 @@ told-counted = Cajón contado y cerrado.
 told-drawer-open = El cajón está abierto.
 told-float = La caja empieza con { $amount }
 told-done = Hecho.
+told-no-second-screen = Conecte una segunda pantalla y reinicie la caja.
+told-day-closed = Día cerrado.
+told-day-unshared = Día cerrado. Ventas sin compartir: { $count }
+told-day-unshared-hint = Deje esta caja encendida hasta que vuelva a conectarse.
 told-approved = Aprobado.
 told-printing = Va a la impresora.
 told-emailing = El ticket se enviará a { $address }.
@@ -354,6 +360,7 @@ warning = Aviso
 
 welcome = Bienvenido
 thank-you = Gracias
+scan-receipt = Escanee para ver su ticket
 your-change = Su cambio
 card-or-cash = ¿Tarjeta o efectivo?
 

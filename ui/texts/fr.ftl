@@ -55,6 +55,7 @@ do-training = Formation
 do-customer-display = Écran client
 do-look = Clair ou sombre
 do-letters = Texte plus grand
+do-calibrate = Taille réelle
 do-fullscreen = Plein écran
 do-lock = Verrouiller
 do-sign-out = Se déconnecter
@@ -147,6 +148,7 @@ ask-weight = Poids ; Entrée lit la balance
 ask-serial = Scannez le numéro de série
 ask-lot = Scannez le lot
 ask-piece = Scannez le choix du client
+ask-calibrate = Posez une carte bancaire ici et ajustez le cadre.
 optional = (Entrée pour passer)
 yes = Oui
 
@@ -222,6 +224,10 @@ told-counted = Tiroir compté et fermé.
 told-drawer-open = Le tiroir est ouvert.
 told-float = Le tiroir commence avec { $amount }
 told-done = Fait.
+told-no-second-screen = Branchez un second écran et redémarrez la caisse.
+told-day-closed = Journée clôturée.
+told-day-unshared = Journée clôturée. Ventes non transmises : { $count }
+told-day-unshared-hint = Laissez cette caisse allumée jusqu’à sa reconnexion.
 told-approved = Validé.
 told-printing = Envoyé à l'imprimante.
 told-emailing = Le ticket sera envoyé à { $address }.
@@ -354,6 +360,7 @@ warning = Avertissement
 
 welcome = Bienvenue
 thank-you = Merci
+scan-receipt = Scannez pour votre ticket
 your-change = Votre monnaie
 card-or-cash = Carte ou espèces ?
 

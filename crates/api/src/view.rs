@@ -18,6 +18,8 @@ pub struct LaneView {
     pub address: Vec<String>,
     /// Words at the end of a receipt; empty for none.
     pub receipt_footer: String,
+    /// The text of a receipt's QR code, with `{receipt}` for its number; empty for none.
+    pub receipt_qr: String,
     /// The language of papers.
     #[serde(default)]
     pub language: Language,

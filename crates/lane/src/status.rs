@@ -188,6 +188,7 @@ impl Composer {
             store_name: settings.store_name.clone(),
             address: settings.address.clone(),
             receipt_footer: settings.receipt_footer.clone(),
+            receipt_qr: settings.receipt_qr.clone(),
             language: settings.language,
             lane: identity.lane,
             lane_number: identity.number,
@@ -219,6 +220,7 @@ impl Composer {
         let settings = || Settings {
             store_name: self.parts.identity.store_name.clone(),
             receipt_footer: String::new(),
+            receipt_qr: String::new(),
             ..Settings::default()
         };
         self.applied.clone().unwrap_or_else(|| {

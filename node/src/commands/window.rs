@@ -69,6 +69,7 @@ pub fn show(
 ) -> Result<(), WindowError> {
     let options = WindowOptions {
         fullscreen: args.fullscreen,
+        folder: Some(args.dir.clone()),
         ..WindowOptions::default()
     };
     let connect = |context: Context| -> Box<dyn LanePort> {

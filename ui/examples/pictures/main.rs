@@ -1,6 +1,6 @@
 //! Pictures of the window at work, without a display:
 //!
-//!     cargo run -p ui --example pictures -- FOLDER [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es]
+//!     cargo run -p ui --example pictures -- FOLDER [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es] [--customer]
 //!
 //! Without names of screens, every one of `scenes.rs` is painted.
 
@@ -15,7 +15,7 @@ use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom;
 use ui::message::Message;
-use ui::model::TextScale;
+use ui::model::Look;
 use ui::theme;
 
 use paint::Painter;
@@ -35,19 +35,22 @@ struct Stage {
     painter: Painter,
     size: Vec2,
     zoom: f32,
+    /// It shows the customer's display.
+    for_customer: bool,
 }
 
 impl Stage {
-    fn new(size: Vec2) -> Stage {
+    fn new(size: Vec2, for_customer: bool) -> Stage {
         let context = Context::default();
         theme::install(&context);
-        let zoom = zoom(size, TextScale::Plain);
+        let zoom = zoom(size, Look::default());
         context.set_zoom_factor(zoom);
         Stage {
             context,
             painter: Painter::default(),
             size,
             zoom,
+            for_customer,
         }
     }
 
@@ -56,7 +59,10 @@ impl Stage {
             screen_rect: Some(Rect::from_min_size(Pos2::ZERO, self.size / self.zoom)),
             ..RawInput::default()
         };
-        let mut output = self.context.run_ui(input, |ui| checkout.show(ui));
+        let mut output = self.context.run_ui(input, |ui| match self.for_customer {
+            true => ui::view::customer_view(checkout.model(), ui),
+            false => checkout.show(ui),
+        });
         self.painter.take(&mut output.textures_delta);
         output
     }
@@ -79,6 +85,7 @@ fn main() -> Result<(), Box<dyn error::Error>> {
         return Err("name the folder for the pictures".into());
     };
     let (mut size, mut language, mut looks) = (vec2(1280.0, 800.0), Language::English, 0);
+    let mut for_customer = false;
     let mut names = Vec::new();
     for word in wishes {
         let sides = word.split_once('x');
@@ -87,13 +94,14 @@ fn main() -> Result<(), Box<dyn error::Error>> {
         match (word.as_str(), sides, spoken) {
             (_, Some(sides), _) => size = sides,
             (_, _, Some(spoken)) => language = spoken,
+            ("--customer", ..) => for_customer = true,
             ("--dark", ..) => looks = 1,
             ("--contrast", ..) => looks = 2,
             (name, ..) => names.push(name),
         }
     }
     fs::create_dir_all(folder)?;
-    let mut stage = Stage::new(size);
+    let mut stage = Stage::new(size, for_customer);
     let wished = |name: &str| names.is_empty() || names.contains(&name);
     for (name, steps) in SCENES.iter().filter(|(name, _)| wished(name)) {
         let (mut checkout, _) = scenes::open(&stage.context, language, steps);

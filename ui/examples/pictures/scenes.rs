@@ -47,6 +47,15 @@ pub const SCENES: &[(&str, &[&str])] = &[
     ("held", &["F7", "4011", "Enter", "1", "Enter", "F7", "F7"]),
     ("line", &["Up", "Enter"]),
     ("state", &["F9", "12", "Enter"]),
+    ("true-size", &["F9", "20", "Enter"]),
+    ("twice", &["4225", "Enter", "4225", "Enter"]),
+    (
+        "long-receipt",
+        &[
+            "4225", "Enter", "4053", "Enter", "3601", "Enter", "3602", "Enter", "F12", "F12", "F8",
+            "1", "Enter",
+        ],
+    ),
     ("help", &["F1"]),
 ];
 

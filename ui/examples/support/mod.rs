@@ -129,7 +129,7 @@ pub fn barcode(item: &str) -> String {
     format!("{digits}{}", Gtin::check_digit(digits))
 }
 
-/// FirstGoods with a number of four digits are sold by it.
+/// Goods with a number of four digits are sold by it.
 fn has_barcode(item: &str) -> bool {
     item.len() > 4
 }
@@ -670,6 +670,7 @@ impl Inside {
             store_name: self.store.settings.store_name.clone(),
             address: self.store.settings.address.clone(),
             receipt_footer: self.store.settings.receipt_footer.clone(),
+            receipt_qr: String::new(),
             language: self.store.settings.language,
             lane: LaneId([1; 16]),
             lane_number: 1,

@@ -68,6 +68,7 @@ fn shown(model: &mut Model, view: Arc<LaneView>) {
     let was_signed_in = model.signed_in();
     let was_stopped = model.is_stopped();
     let customer_before = customer_of(model);
+    let due_before = model.due();
     let book = view.status.book_version;
     model.view = Some(view);
     model.view_at_ms = model.clock_ms;
@@ -77,6 +78,7 @@ fn shown(model: &mut Model, view: Arc<LaneView>) {
         (false, true) => model.signing_in = None,
         _ => {}
     }
+    model.locked &= model.signed_in();
     if !was_stopped && model.is_stopped() {
         sound(model, Sound::Stop);
     }
@@ -86,6 +88,10 @@ fn shown(model: &mut Model, view: Arc<LaneView>) {
     let customer = customer_of(model);
     if customer != customer_before {
         model.customer = None;
+        model.customer_saving = due_before
+            .zip(model.due())
+            .map(|(before, now)| before - now)
+            .filter(|saving| !saving.is_zero() && !saving.is_negative());
         if let Some(customer) = customer {
             ask(model, Query::Customer { customer });
         }
@@ -302,7 +308,7 @@ fn words_for(model: &mut Model, done: &Done) {
                     "told-coupon-hint",
                 );
             }
-            Event::CustomerSet { name, .. } => tell(model, "told-customer", &[("name", name)], ""),
+            Event::CustomerSet { name, .. } => customer_named(model, name),
             Event::CashMoved { amount, .. } => {
                 let amount = total(*amount, language);
                 tell(model, "told-cash-moved", &[("amount", &amount)], "");
@@ -313,17 +319,50 @@ fn words_for(model: &mut Model, done: &Done) {
                 tell(model, "told-float", &[("amount", &float)], "");
             }
             Event::NoSale { .. } => tell(model, "told-drawer-open", &[], ""),
-            Event::Noted { .. }
-            | Event::DrawerAssigned { .. }
-            | Event::DayOpened { .. }
-            | Event::DayClosed { .. }
-            | Event::StoreClosed { .. }
-            | Event::ReportedZ { .. }
-            | Event::StockMoved { .. }
-            | Event::CustomersMerged { .. }
-            | Event::CustomerErased { .. } => tell(model, "told-done", &[], ""),
-            _ => {}
+            _ => day_words(model, event),
         }
+    }
+}
+
+fn customer_named(model: &mut Model, name: &str) {
+    let language = model.language();
+    let saving = model
+        .customer_saving
+        .take()
+        .map(|saving| fill(language, "saved", &[("amount", &total(saving, language))]));
+    let message = fill(language, "told-customer", &[("name", name)]);
+    notify(
+        model,
+        NoticeKind::Info,
+        &message,
+        &saving.unwrap_or_default(),
+    );
+}
+
+fn day_words(model: &mut Model, event: &Event) {
+    match event {
+        Event::DayClosed {
+            unshared_receipts, ..
+        }
+        | Event::StoreClosed {
+            unshared_receipts, ..
+        } => match *unshared_receipts {
+            0 => tell(model, "told-day-closed", &[], ""),
+            count => tell(
+                model,
+                "told-day-unshared",
+                &[("count", &count.to_string())],
+                "told-day-unshared-hint",
+            ),
+        },
+        Event::Noted { .. }
+        | Event::DrawerAssigned { .. }
+        | Event::DayOpened { .. }
+        | Event::ReportedZ { .. }
+        | Event::StockMoved { .. }
+        | Event::CustomersMerged { .. }
+        | Event::CustomerErased { .. } => tell(model, "told-done", &[], ""),
+        _ => {}
     }
 }
 

@@ -233,11 +233,24 @@ fn panel(model: &mut Model) {
             // A receipt to be taken back, or the next item.
             _ => over_panel(model),
         },
-        Some(Panel::Receipt(_)) => match text.parse::<usize>() {
+        Some(Panel::Receipt(of)) => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick(model, number - 1),
             _ if text.is_empty() => take_goods_back(model),
-            _ => over_panel(model),
+            _ => match of.place_of(&text) {
+                Some(place) => pick(model, place),
+                // Marked already: goods that come back must not be sold instead.
+                None if of.found.receipt.lines.iter().any(|line| line.code == text) => {
+                    model.entry.clear()
+                }
+                None => over_panel(model),
+            },
         },
+        Some(Panel::Calibration { width }) if text.is_empty() => {
+            model.look.card_width = Some(width);
+            model.panels.pop();
+        }
+        Some(Panel::Calibration { .. }) if model.opening.is_some() => model.entry.clear(),
+        Some(Panel::Calibration { .. }) => over_panel(model),
         Some(Panel::Menu(_)) | None => {}
         Some(Panel::Text { .. } | Panel::Code { .. } | Panel::Help) => over_panel(model),
     }

@@ -83,6 +83,10 @@ fn window(model: &mut Model, action: Action) {
             model.locked = true;
         }
         Action::CustomerDisplay => model.look.customer_display = !model.look.customer_display,
+        Action::Calibrate => {
+            let width = model.look.card_width.unwrap_or(super::CARD_WIDTH_USUAL);
+            open(model, Panel::Calibration { width });
+        }
         Action::Look => {
             model.look.scheme = match model.look.scheme {
                 Scheme::Light => Scheme::Dark,
@@ -117,6 +121,12 @@ fn command_of(model: &Model, action: Action) -> Option<Command> {
         Action::GiveAllBack => Command::CancelTender,
         Action::CancelCard => Command::CancelCard,
         Action::Points => tender(PayWith::Points),
+        // A note that is given out gets its number from the lane.
+        Action::CreditNote if model.rest().is_some_and(|rest| rest.is_negative()) => {
+            tender(PayWith::StoreCredit {
+                number: String::new(),
+            })
+        }
         Action::Account => tender(PayWith::Account),
         Action::Training if model.is_training() => Command::EndTraining,
         Action::Training => Command::BeginTraining,
@@ -281,9 +291,25 @@ fn quantity(model: &mut Model) {
 
 /// Another quantity; where it is hardly meant, `again` has to be pressed once more.
 pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, again: Action) {
+    // The cashier means the whole row. Its other lines stay as far as they fit into the new quantity.
+    let mut own = quantity.parse::<i64>().ok().filter(|pieces| *pieces > 0);
+    let others = model
+        .row_of(line)
+        .into_iter()
+        .filter(|other| other.number != line);
+    let others: Vec<_> = others
+        .filter_map(|other| Some((other.number, other.quantity.pieces()?)))
+        .collect();
+    for (line, pieces) in others {
+        match &mut own {
+            Some(own) if *own > pieces => *own -= pieces,
+            Some(_) => send(model, Command::VoidLine { line }),
+            None => {}
+        }
+    }
     let command = Command::SetQuantity {
         line,
-        quantity: quantity.clone(),
+        quantity: own.map_or_else(|| quantity.clone(), |own| own.to_string()),
         reason: None,
     };
     match is_likely(&quantity) {
@@ -348,6 +374,10 @@ fn price(model: &mut Model) {
     let Some(line) = model.marked().map(|line| line.number) else {
         return refuse(model, &Refusal::NoSale);
     };
+    // A price is changed for one line, so its row unfolds.
+    if model.row_of(line).len() > 1 {
+        model.selected = Some(line);
+    }
     let text = model.entry.text().trim().to_owned();
     let typed = match text.strip_suffix('%') {
         Some(percent) => plain(percent).map(|percent| format!("{percent}%")),

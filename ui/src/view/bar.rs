@@ -106,7 +106,9 @@ fn show_state(c: &mut Canvas<'_>, rect: Rect, ink: Color32) {
         .then(|| c.say("in-training").to_owned());
     let headline = training.unwrap_or(state.headline);
     let detail = match state.detail.is_empty() {
-        true => printer.unwrap_or_default(),
+        true => printer
+            .or_else(|| view.status.warnings.first().cloned())
+            .unwrap_or_default(),
         false => state.detail,
     };
     let dot = match state.level {

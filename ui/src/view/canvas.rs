@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use egui::accesskit::Live;
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{
     Align2, Color32, ColorImage, FontId, Galley, Id, Rect, Role, Sense, Stroke, StrokeKind,
@@ -222,6 +223,16 @@ impl<'a> Canvas<'a> {
         response.widget_info(|| WidgetInfo::labeled(Role::Label, true, text));
         self.put(place, galley, color);
         place
+    }
+
+    /// Has a screen reader say `text` whenever it changes.
+    pub fn announce(&mut self, region: &'static str, rect: Rect, text: &str, live: Live) {
+        let id = self.ui.scope_id().with(region);
+        let response = self.ui.interact(rect, id, Sense::hover());
+        response.widget_info(|| WidgetInfo::labeled(Role::Label, true, text));
+        self.ui
+            .ctx()
+            .accesskit_node_builder(id, |node| node.set_live(live));
     }
 
     pub fn icon(&self, rect: Rect, icon: Icon, size: f32, color: Color32) {

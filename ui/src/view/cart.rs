@@ -1,8 +1,11 @@
 //! The sale: lines that stack upwards, the newest always in one place and twice as large, and the total.
 
+use std::collections::BTreeSet;
+
 use catalog::Tier;
+use egui::accesskit::Live;
 use egui::{Align2, Rect, Stroke, UiBuilder, pos2, vec2};
-use money::{Money, Unit};
+use money::{Money, Quantity, Unit};
 use sale::{HandOff, Hint, Lacks, Line, LineTotal, Totals};
 
 use super::canvas::{Button, Canvas};
@@ -165,13 +168,8 @@ pub fn take_back(c: &mut Canvas<'_>, rect: Rect, what: &str, part: Part) {
 /// All lines but the newest, the last at the bottom; pulled down, older ones come into sight.
 fn lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[String]) {
     let newest = c.model.newest().map(|line| line.number);
-    let rows: Vec<Line> = c
-        .model
-        .lines()
-        .into_iter()
-        .filter(|line| Some(line.number) != newest)
-        .cloned()
-        .collect();
+    let mut rows = c.model.rows();
+    rows.retain(|row| row.iter().all(|line| Some(line.number) != newest));
     let hidden = (rows.len() as f32 * ROW_HEIGHT - rect.height()).max(0.0);
     let by = c.pulled(rect);
     if by.abs() > 0.0 && hidden > 0.0 {
@@ -181,7 +179,7 @@ fn lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Stri
     // A line that is marked by keys is always in sight.
     if let Some(at) = rows
         .iter()
-        .position(|line| Some(line.number) == c.model.selected)
+        .position(|row| Some(row[0].number) == c.model.selected)
     {
         let from_end = (rows.len() - 1 - at) as f32 * ROW_HEIGHT;
         offset = offset.clamp(
@@ -201,20 +199,38 @@ fn lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Stri
             out: &mut touched,
             cut,
         };
-        for (back, line) in rows.iter().rev().enumerate() {
+        for (back, lines) in rows.iter().rev().enumerate() {
             let bottom = rect.bottom() + offset - back as f32 * ROW_HEIGHT;
             let row = Rect::from_min_max(
                 pos2(rect.left(), bottom - ROW_HEIGHT),
                 pos2(rect.right(), bottom),
             );
             if row.bottom() > rect.top() && row.top() < rect.bottom() {
-                let total =
-                    totals.and_then(|totals| totals.lines.iter().find(|t| t.line == line.number));
-                line_row(&mut inner, row, line, total, shared);
+                let (line, total) = folded(lines, totals);
+                line_row(&mut inner, row, &line, total.as_ref(), shared);
             }
         }
     });
     c.out.append(&mut touched);
+}
+
+/// The lines of a row as one, with the sums that a row shows.
+fn folded(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>) {
+    let mut line = row[row.len() - 1].clone();
+    if row.len() > 1 {
+        line.quantity = Quantity::each(row.iter().filter_map(|line| line.quantity.pieces()).sum());
+    }
+    let parts = totals
+        .iter()
+        .flat_map(|totals| &totals.lines)
+        .filter(|total| row.iter().any(|line| line.number == total.line));
+    let total = parts.cloned().reduce(|mut sum, part| {
+        sum.extended += part.extended;
+        sum.deposit += part.deposit;
+        sum.promotions.extend(part.promotions);
+        sum
+    });
+    (line, total)
 }
 
 /// What a line costs after its own offers, and before them.
@@ -239,12 +255,12 @@ fn detail(
     shared: &[String],
 ) -> (String, bool) {
     let offers = total.into_iter().flat_map(|total| &total.promotions);
-    let offers: Vec<&str> = offers
+    let offers: BTreeSet<&str> = offers
         .filter(|o| !shared.contains(&o.promotion))
         .map(|o| o.name.as_str())
         .collect();
     if !offers.is_empty() {
-        return (offers.join(", "), true);
+        return (Vec::from_iter(offers).join(", "), true);
     }
     let mut parts = Vec::new();
     if line.detail.returned.is_some() {
@@ -378,9 +394,10 @@ fn struck(c: &mut Canvas<'_>, rect: Rect, before: Money) {
 
 /// The line that was rung up last, always in one place and twice as large.
 fn newest(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[String]) {
-    let Some(line) = c.model.newest().cloned() else {
+    let Some(line) = c.model.newest() else {
         return;
     };
+    let (line, total) = folded(&c.model.row_of(line.number), totals);
     let (clicked, _) = c.touch(rect, &line.description);
     if clicked {
         c.out.push(Message::MarkLine(line.number));
@@ -397,7 +414,7 @@ fn newest(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Str
     let whole = inner.with_min_x(inner.left() + 86.0);
     let at = whole.with_max_y(whole.top() + 34.0);
     let (words, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
-    let total = totals.and_then(|totals| totals.lines.iter().find(|t| t.line == line.number));
+    let total = total.as_ref();
     let (badge, each) = quantity(c, &line);
     let name = match badge {
         Some(badge) => format!("{badge} {}", line.description),
@@ -504,6 +521,7 @@ fn total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
     let amount = inner.with_min_x(facts.right() + theme::SPACE_S);
     // What is owed to the customer is said beside it.
     let text = c.total(if due.is_negative() { -due } else { due });
+    c.announce("total", amount, &text, Live::Polite);
     c.right(amount, &text, theme::strong(theme::SIZE_TOTAL), c.look.ink);
     let lines = c.model.lines();
     let pieces: i64 = lines

@@ -2,16 +2,23 @@
 
 use std::cell::RefCell;
 
-use egui::{Align2, Rect, Ui, pos2, vec2};
+use egui::{Align2, Color32, Rect, Ui, pos2, vec2};
 use money::Money;
+use qrcodegen::{QrCode, QrCodeEcc};
+use sale::{Line, Receipt};
 
 use super::canvas::Canvas;
 use super::cart::hint_words;
+use super::layout::split_bottom;
 use crate::model::Model;
 use crate::numbers::given_back;
 use crate::theme;
 
 const LINES: usize = 4;
+/// The longest text whose code a phone still reads from this screen.
+const QR_BYTES_MAX: usize = 1_000;
+/// The blank modules around a QR code (ISO/IEC 18004).
+const QUIET_ZONE: i32 = 4;
 
 pub fn view(model: &Model, ui: &mut Ui) {
     let full = ui.max_rect();
@@ -32,6 +39,13 @@ fn goods(c: &mut Canvas<'_>, rect: Rect) {
     };
     let top = rect.with_max_y(rect.top() + 40.0);
     c.left(top, &view.store_name, theme::text(24.0), c.look.ink_soft);
+    if let Some(receipt) = &c.model.receipt {
+        return receipt_code(
+            c,
+            rect.with_min_y(top.bottom()),
+            &qr_text(c.model, receipt, &view.receipt_qr),
+        );
+    }
     let newest = c.model.newest().cloned();
     let Some(newest) = newest else {
         let words = c.say("welcome");
@@ -70,12 +84,12 @@ fn goods(c: &mut Canvas<'_>, rect: Rect) {
             break;
         }
         let row = Rect::from_min_max(pos2(rect.left(), bottom - 62.0), pos2(rect.right(), bottom));
-        goods_row(c, row, &line.description, cost(line.number), 26.0);
+        goods_row(c, row, line, cost(line.number), 26.0);
     }
     goods_row(
         c,
         large.shrink2(vec2(theme::SPACE_L, 0.0)),
-        &newest.description,
+        &newest,
         cost(newest.number),
         38.0,
     );
@@ -92,13 +106,78 @@ fn goods(c: &mut Canvas<'_>, rect: Rect) {
     }
 }
 
-fn goods_row(c: &mut Canvas<'_>, rect: Rect, name: &str, cost: Option<Money>, size: f32) {
+/// The store's link to the receipt. Without one, the receipt's own text, or of a long one what a return needs.
+fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
+    if link.contains("{receipt}") && !receipt.detail.training {
+        return link.replace("{receipt}", &receipt.code());
+    }
+    let paper = model.paper(receipt);
+    let rows = paper
+        .lines()
+        .filter(|row| row.contains(char::is_alphanumeric));
+    let text: String = rows
+        .map(|row| Vec::from_iter(row.split_whitespace()).join(" ") + "\n")
+        .collect();
+    match text.len() <= QR_BYTES_MAX {
+        true => text,
+        false => format!(
+            "{}\n{}\n{}",
+            receipt.code(),
+            receipt.day,
+            receipt.totals.total
+        ),
+    }
+}
+
+fn receipt_code(c: &mut Canvas<'_>, rect: Rect, text: &str) {
+    let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Low) else {
+        return;
+    };
+    let (room, caption) = split_bottom(rect, 40.0);
+    let words = c.say("scan-receipt");
+    c.label(
+        caption,
+        Align2::CENTER_CENTER,
+        words,
+        theme::text(theme::SIZE_LARGE),
+        c.look.ink,
+    );
+    // Whole pixels, and black on white in every theme: it is read by a camera.
+    let (modules, pixels) = (
+        (code.size() + 2 * QUIET_ZONE) as f32,
+        c.ui.ctx().pixels_per_point(),
+    );
+    let side = (room.size().min_elem() * pixels / modules).floor() / pixels;
+    let square = Rect::from_center_size(room.center(), vec2(side, side) * modules);
+    c.fill(square, 0.0, Color32::WHITE);
+    for y in 0..code.size() {
+        for x in (0..code.size()).filter(|x| code.get_module(*x, y)) {
+            let at = square.min + vec2((x + QUIET_ZONE) as f32, (y + QUIET_ZONE) as f32) * side;
+            c.fill(
+                Rect::from_min_size(at, vec2(side, side)),
+                0.0,
+                Color32::BLACK,
+            );
+        }
+    }
+}
+
+fn goods_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, size: f32) {
     let side = size * 1.7;
     let picture = Rect::from_center_size(
         pos2(rect.left() + side / 2.0, rect.center().y),
         vec2(side, side),
     );
-    c.picture(picture, name);
+    c.picture(picture, &line.description);
+    let name = &match line.quantity.pieces() {
+        Some(1) => line.description.clone(),
+        Some(pieces) => format!("{pieces}× {}", line.description),
+        None => format!(
+            "{} {}",
+            c.model.language().decimal(&line.quantity.to_string()),
+            line.description
+        ),
+    };
     let words = rect
         .with_min_x(picture.right() + theme::SPACE_M)
         .with_max_x(rect.right() - 130.0);

@@ -2,9 +2,11 @@
 
 use egui::{Align2, Rect, vec2};
 
-use super::canvas::Canvas;
+use super::canvas::{ButtonKind, Canvas};
 use super::layout::split_top;
 use super::{keys, panel};
+use crate::commands::Action;
+use crate::panel::Panel;
 use crate::theme;
 
 const WIDTH: f32 = 720.0;
@@ -23,4 +25,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let (entry, body) = split_top(middle, ENTRY_HEIGHT);
     keys::entry(c, entry);
     panel::show(c, body);
+    if matches!(c.model.panels.last(), Some(Panel::Form(_))) {
+        let corner = Align2::RIGHT_BOTTOM.align_size_within_rect(vec2(168.0, 48.0), rect);
+        c.command(corner, Action::Calibrate, ButtonKind::Plain);
+    }
 }

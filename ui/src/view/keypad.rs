@@ -64,11 +64,20 @@ pub fn letters(c: &mut Canvas<'_>, rect: Rect) {
         catalog::Language::Spanish => "ñáéó",
         catalog::Language::English => "'&/+",
     };
-    let rows = ["1234567890", "qwertyuiop", "asdfghjkl-", "zxcvbnm.@", more];
+    let [top, middle, bottom] = match c.model.language() {
+        catalog::Language::German => ["qwertzuiop", "asdfghjkl-", "yxcvbnm.@"],
+        catalog::Language::French => ["azertyuiop", "qsdfghjklm", "wxcvbn-.@"],
+        _ => ["qwertyuiop", "asdfghjkl-", "zxcvbnm.@"],
+    };
+    let rows = ["1234567890", top, middle, bottom, more];
     let places: Vec<Rect> = grid(rect, COLUMNS, rows.len()).collect();
     for (row, keys) in rows.iter().enumerate() {
         for (column, key) in keys.chars().enumerate() {
-            let label = key.to_uppercase().to_string();
+            let label = if key == 'ß' {
+                key.to_string()
+            } else {
+                key.to_uppercase().to_string()
+            };
             let button = Button::new(&label).size(theme::SIZE_NAME);
             if c.button(places[row * COLUMNS + column], &button) {
                 c.out.push(Message::Typed(key.to_string()));

@@ -1,5 +1,6 @@
 //! The right side: one entry, tiles or what is asked instead of them, functions, and the ways to the money.
 
+use egui::accesskit::Live;
 use egui::{Align2, Rect, Role, Sense, WidgetInfo, pos2, vec2};
 use lucide_icons::Icon;
 
@@ -110,6 +111,7 @@ pub fn entry(c: &mut Canvas<'_>, rect: Rect) {
         info
     });
     let notice = said(c);
+    announce(c, rect, notice.as_ref());
     let (fill, edge, ink) = match (&notice, typed.is_empty()) {
         (Some(notice), true) => match notice.kind {
             NoticeKind::Info => (c.look.choice_wash, c.look.choice, c.look.choice_ink),
@@ -150,6 +152,18 @@ pub fn entry(c: &mut Canvas<'_>, rect: Rect) {
             }
         }
     }
+}
+
+fn announce(c: &mut Canvas<'_>, rect: Rect, notice: Option<&Notice>) {
+    let (text, live) = match (notice, c.model.refused.last()) {
+        (Some(notice), _) if notice.kind == NoticeKind::Info => {
+            (notice.message.as_str(), Live::Polite)
+        }
+        (Some(notice), _) => (notice.message.as_str(), Live::Assertive),
+        (None, Some(refused)) => (refused.why.as_str(), Live::Assertive),
+        (None, None) => return,
+    };
+    c.announce("notice", rect, text, live);
 }
 
 /// What is to be said: that the lane is away or slow, or the last notice.

@@ -8,6 +8,7 @@ use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, Pad};
 use super::layout::{grid, split_bottom, split_right, split_top};
 use crate::commands::{Action, COMMANDS, CommandInfo, Menu};
+use crate::fit::CARD_MM;
 use crate::form::{Choice, FieldKind, Form, Purpose, RETURN_REASONS};
 use crate::message::Message;
 use crate::model::{Lack, Question};
@@ -39,8 +40,39 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
             let font = theme::text(theme::SIZE_NAME);
             c.paragraph(below, Align2::LEFT_TOP, &about, font, c.look.ink, 4);
         }
+        Some(Panel::Calibration { width }) => show_calibration(c, rect, width),
         Some(Panel::Help) => show_help(c, rect),
         None => {}
+    }
+}
+
+/// Neither X11 nor Wayland says reliably how large a screen is, but every bank card has the same size.
+fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
+    let words = c.say("do-calibrate");
+    let (room, keys) = split_bottom(title(c, rect, words), ROW_HEIGHT);
+    let size = CARD_MM * (f32::from(width) / c.ui.ctx().zoom_factor() / CARD_MM.x);
+    let frame = Rect::from_min_size(room.min, vec2(size.x, size.y.min(room.height())));
+    c.framed(frame, c.look.choice_wash, c.look.choice, theme::FOCUS);
+    let (words, font) = (c.say("ask-calibrate"), theme::text(theme::SIZE_NAME));
+    c.paragraph(
+        frame.shrink(theme::SPACE_M),
+        Align2::CENTER_CENTER,
+        words,
+        font,
+        c.look.choice_ink,
+        4,
+    );
+    let steps = [
+        ("− −", Action::PageDown),
+        ("−", Action::Down),
+        ("+", Action::Up),
+        ("+ +", Action::PageUp),
+        (c.say("do-submit"), Action::Submit),
+    ];
+    for (place, (label, action)) in grid(keys, steps.len(), 1).zip(steps) {
+        if c.button(place, &Button::new(label).size(theme::SIZE_NAME)) {
+            c.out.push(Message::Do(action));
+        }
     }
 }
 
@@ -375,14 +407,7 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, of: &Returning) {
     let body = title(c, rect, &words);
     let (lines, keys) = split_bottom(body, 58.0);
     let (lines, money) = split_bottom(lines, 40.0);
-    let columns = if of.found.returns.len() > 4 { 2 } else { 1 };
-    let high = of.found.returns.len().div_ceil(columns).clamp(4, 8);
-    for (i, place) in grid(lines, columns, high)
-        .take(of.found.returns.len())
-        .enumerate()
-    {
-        show_sold(c, place, of, i);
-    }
+    show_sold_page(c, lines, of);
     let (money, papers) = split_right(money, 250.0);
     where_money_goes(c, money, of);
     for (place, action) in grid(papers, 2, 1).zip([Action::Print, Action::VoidReceipt]) {
@@ -404,6 +429,20 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, of: &Returning) {
         if c.button(place, &Button::new(label).kind(kind)) {
             c.out.push(Message::TakeGoodsBack(i));
         }
+    }
+}
+
+/// The lines around the marked one; of a long receipt a page, with keys to turn it.
+fn show_sold_page(c: &mut Canvas<'_>, rect: Rect, of: &Returning) {
+    let count = of.found.returns.len();
+    let cells: Vec<Rect> = grid(rect, if count > 4 { 2 } else { 1 }, 4).collect();
+    let turns = [Action::PageUp, Action::PageDown];
+    let page = cells.len() - if count > cells.len() { turns.len() } else { 0 };
+    for (cell, place) in cells[..page].iter().zip(of.chosen / page * page..count) {
+        show_sold(c, *cell, of, place);
+    }
+    for (cell, action) in cells[page..].iter().zip(turns) {
+        c.command(*cell, action, ButtonKind::Plain);
     }
 }
 
@@ -443,7 +482,7 @@ fn show_sold(c: &mut Canvas<'_>, rect: Rect, of: &Returning, place: usize) {
     let font = theme::strong(theme::SIZE_BODY);
     let numbered = format!("{}  {}", place + 1, line.description);
     c.words(name, Align2::LEFT_CENTER, &numbered, &font, color, 2);
-    c.words(side, Align2::RIGHT_CENTER, &words, &font, color, 2);
+    c.paragraph(side, Align2::RIGHT_CENTER, &words, font, color, 2);
 }
 
 fn pieces(milli: i64) -> String {

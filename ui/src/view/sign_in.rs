@@ -42,7 +42,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         (false, Some(number)) => {
             let known = people.iter().find(|(of, _)| of == number);
             (
-                known.map_or_else(|| number.clone(), |(_, name)| name.clone()),
+                known.map_or_else(|| c.say("sign-in").to_owned(), |(_, name)| name.clone()),
                 "ask-pin",
             )
         }
@@ -54,7 +54,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let words = c.say(words);
     c.left(under, words, theme::text(theme::SIZE_NAME), c.look.ink_soft);
     let (entry, rest) = split_top(below, 58.0);
-    field(c, entry, is_locked || c.model.signing_in.is_some());
+    field(c, entry);
     keypad::show(c, rest, Pad::Digits);
     let names = Rect::from_min_max(
         middle.min,
@@ -71,9 +71,9 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     }
 }
 
-/// What is typed, hidden where it is a PIN; or what was said.
-fn field(c: &mut Canvas<'_>, rect: Rect, hidden: bool) {
-    if c.model.entry.is_empty() || !hidden {
+/// What is typed, or what was said. Even the number is hidden: people type their PIN first.
+fn field(c: &mut Canvas<'_>, rect: Rect) {
+    if c.model.entry.is_empty() {
         return keys::entry(c, rect);
     }
     c.framed(rect, c.look.surface, c.look.choice, theme::FOCUS);

@@ -20,7 +20,11 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         return card(c, rect);
     }
     let (top, body) = split_top(rect, 50.0);
-    let due = c.model.rest().map(|due| c.total(due)).unwrap_or_default();
+    let due = c
+        .model
+        .rest()
+        .map(|due| c.total(if due.is_negative() { -due } else { due }))
+        .unwrap_or_default();
     let owed = c.model.rest().is_some_and(|rest| rest.is_negative());
     let words = if owed {
         c.say("to-give-back")

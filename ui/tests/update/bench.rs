@@ -176,6 +176,7 @@ impl Bench {
             }
             Some(Panel::Text { title, .. }) => format!("text {title}"),
             Some(Panel::Code { code, .. }) => format!("code {code}"),
+            Some(Panel::Calibration { width }) => format!("frame of {width}"),
             Some(Panel::Help) => "help".to_owned(),
             None => format!("{:?}", self.model.place()),
         }

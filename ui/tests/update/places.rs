@@ -128,6 +128,10 @@ const QUERIES_BY_HAND: &[(&str, &str)] = &[
     ("report-x", "!ReportX"),
     ("exceptions", "!Exceptions"),
     ("print", "{10001} <Enter> <F12> <F12> !Print"),
+    (
+        "email",
+        "{10001} <Enter> <F12> <F12> !Email ada@example.com <Enter>",
+    ),
     ("print-elsewhere", "!PrintElsewhere"),
     ("ask-approval", "{10001} <Enter> 2.50 <F6> <Enter>"),
     (

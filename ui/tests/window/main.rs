@@ -13,14 +13,15 @@ use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom;
 use ui::message::Message;
-use ui::model::TextScale;
+use ui::model::{Look, Scheme};
 use ui::sound::Speaker;
 use ui::theme;
 use ui::words::TEXTS;
 
-#[path = "../examples/pictures/scenes.rs"]
+mod faults;
+#[path = "../../examples/pictures/scenes.rs"]
 mod scenes;
-#[path = "../examples/support/mod.rs"]
+#[path = "../../examples/support/mod.rs"]
 mod support;
 
 use scenes::SCENES;
@@ -39,7 +40,7 @@ const TOUCH_MIN_PX: f32 = 34.0;
 /// How large a screen is in points, once the window has fitted itself on it.
 fn points([width, height]: [f32; 2]) -> [f32; 2] {
     let size = vec2(width, height);
-    (size / zoom(size, TextScale::Plain)).into()
+    (size / zoom(size, Look::default())).into()
 }
 
 struct Screen {
@@ -339,7 +340,7 @@ fn every_button_can_be_hit_by_a_finger_and_lies_on_the_screen_alone() {
         let size = points(screen);
         // Inside the harness's margin.
         let whole = Rect::from_min_size(egui::pos2(8.0, 8.0), size.into()).expand(0.5);
-        let drawn = zoom(screen.into(), TextScale::Plain);
+        let drawn = zoom(screen.into(), Look::default());
         for (name, steps) in SCENES {
             desk.open(size, Language::English, steps);
             let mut places: Vec<(String, Rect)> = Vec::new();
@@ -369,7 +370,7 @@ fn no_word_of_the_window_is_cut_off_in_any_language() {
     let mut cut = Vec::new();
     let mut desk = Desk::signed_in();
     for language in Language::ALL {
-        for screen in [SCREENS[0], SCREENS[1], SCREENS[4]] {
+        for screen in [SCREENS[0], SCREENS[1], SCREENS[2], SCREENS[4]] {
             for (name, steps) in SCENES {
                 desk.open(points(screen), language, steps);
                 for words in desk.screen.state().checkout.cut_off() {
@@ -398,6 +399,29 @@ fn places(desk: &Desk) -> BTreeSet<(String, [i32; 4])> {
         (label, at.map(|at| at.round() as i32))
     });
     places.collect()
+}
+
+#[test]
+fn a_theme_changes_colours_only() {
+    let mut desk = Desk::signed_in();
+    for (name, steps) in SCENES {
+        desk.open(SCREENS[0], Language::English, steps);
+        let laid_out = |desk: &Desk| {
+            (
+                places(desk),
+                desk.screen.state().checkout.cut_off().to_vec(),
+            )
+        };
+        let light = laid_out(&desk);
+        for scheme in [Scheme::Dark, Scheme::Contrast] {
+            desk.screen.state_mut().checkout.set_look(Look {
+                scheme,
+                ..Look::default()
+            });
+            desk.screen.run();
+            assert_eq!(laid_out(&desk), light, "{name}, {scheme:?}");
+        }
+    }
 }
 
 /// The keys that are always there.

@@ -1,0 +1,250 @@
+//! A day at the real view on real lanes, without a display. What is done and what must be seen is in `window_day.txt`.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::rc::Rc;
+use std::sync::mpsc::{Receiver, channel};
+use std::time::{Duration, Instant};
+
+use api::{LanePort, Query, Ticket, Update};
+use devices::nexo::{Behaviour, Simulator};
+use egui_kittest::Harness;
+use egui_kittest::kittest::{NodeT, Queryable};
+use sale::Command;
+use serde_json::{Value, from_value, json};
+use ui::checkout::Checkout;
+use ui::{Event, Key, Modifiers};
+
+use crate::common::{LIMIT, Lane, Store, runtime, text};
+
+/// The commands and queries that a lane has carried out.
+type Succeeded = Rc<RefCell<BTreeSet<&'static str>>>;
+
+/// The window's connection to a lane, waiting for each answer as a patient cashier does.
+struct PatientLink {
+    stream: TcpStream,
+    updates: Receiver<Update>,
+    received: Vec<Update>,
+    succeeded: Succeeded,
+}
+
+impl PatientLink {
+    fn to(folder: &Path, succeeded: Succeeded) -> anyhow::Result<PatientLink> {
+        let mut address: Value =
+            serde_json::from_slice(&std::fs::read(folder.join("window.json"))?)?;
+        let mut stream = TcpStream::connect(format!("127.0.0.1:{}", address["port"]))?;
+        stream.write_all(&from_value::<Vec<u8>>(address["window_secret"].take())?)?;
+        stream.read_exact(&mut [0; 16])?;
+        let (lines, (sender, updates)) = (BufReader::new(stream.try_clone()?).lines(), channel());
+        std::thread::spawn(move || {
+            for line in lines.map_while(Result::ok) {
+                let _ = sender.send(serde_json::from_str(&line).expect("an update"));
+            }
+        });
+        Ok(PatientLink {
+            stream,
+            updates,
+            received: Vec::new(),
+            succeeded,
+        })
+    }
+
+    fn request(&mut self, name: &'static str, request: &Value) {
+        self.stream
+            .write_all(format!("{request}\n").as_bytes())
+            .expect("the lane listens");
+        let is_done = loop {
+            self.received
+                .push(self.updates.recv_timeout(LIMIT).expect("an answer"));
+            match self.received.last() {
+                Some(Update::Answer { answer, .. }) => break answer.is_ok(),
+                Some(Update::Reply { reply, .. }) => break reply.is_ok(),
+                _ => {}
+            }
+        };
+        self.succeeded.borrow_mut().extend(is_done.then_some(name));
+    }
+}
+
+impl LanePort for PatientLink {
+    fn submit(&mut self, ticket: Ticket, command: Command) {
+        self.request(
+            command.name(),
+            &json!({ "command": [ticket, { "command": command }] }),
+        );
+    }
+
+    fn ask(&mut self, ticket: Ticket, query: Query) {
+        self.request(query.name(), &json!({ "query": [ticket, query] }));
+    }
+
+    fn poll(&mut self) -> Vec<Update> {
+        self.received
+            .drain(..)
+            .chain(self.updates.try_iter())
+            .collect()
+    }
+}
+
+type Screen = Harness<'static, Option<Checkout>>;
+
+fn screen(lane: &Lane, succeeded: &Succeeded) -> Screen {
+    let show = |ui: &mut egui::Ui, checkout: &mut Option<Checkout>| match checkout {
+        Some(checkout) => checkout.show(ui),
+        None => ui::theme::install(ui.ctx()),
+    };
+    let mut screen = Harness::builder()
+        .with_size(egui::vec2(1296.0, 816.0))
+        .build_ui_state(show, None);
+    let link = PatientLink::to(&lane.folder, succeeded.clone()).expect("the lane serves windows");
+    *screen.state_mut() = Some(Checkout::new(Box::new(link), ui::sound::Speaker::silent()));
+    screen
+}
+
+fn wait_for(screen: &mut Screen, text: &str) {
+    let started = Instant::now();
+    loop {
+        let nodes = screen
+            .root()
+            .children_recursive()
+            .map(|node| node.accesskit_node());
+        let told = Vec::from_iter(
+            nodes
+                .flat_map(|node| [node.label(), node.value()])
+                .flatten(),
+        )
+        .join(" | ");
+        if told.contains(text) {
+            return;
+        }
+        assert!(started.elapsed() < LIMIT / 2, "'{text}' is not in: {told}");
+        std::thread::sleep(Duration::from_millis(100));
+        screen.step();
+    }
+}
+
+/// The codes that paper would carry: of the last receipt, and of the last credit note.
+fn note_codes(screen: &Screen, [receipt_code, note]: &mut [String; 2]) {
+    if let Some(receipt) = screen
+        .state()
+        .as_ref()
+        .and_then(|checkout| checkout.model().receipt.as_ref())
+    {
+        *receipt_code = receipt.code();
+        for tender in &receipt.tenders {
+            if let sale::Tender::StoreCredit { number, .. } = tender {
+                note.clone_from(number);
+            }
+        }
+    }
+}
+
+fn play(screen: &mut Screen, step: &str) {
+    match (
+        step.split_at(1),
+        Key::from_name(step).filter(|_| step.len() > 1),
+    ) {
+        (("+", text), _) => return wait_for(screen, text),
+        (("[", label), _) => {
+            let label = label.trim_end_matches(']');
+            wait_for(screen, label);
+            screen
+                .get_all_by_role_and_label(egui::accesskit::Role::Button, label)
+                .next_back()
+                .expect("a button")
+                .click();
+        }
+        (("^", key), _) => {
+            screen.key_press_modifiers(Modifiers::COMMAND, Key::from_name(key).expect("a key"))
+        }
+        (_, Some(key)) => screen.key_press(key),
+        _ => {
+            screen.event(Event::Text(step.trim_end_matches('!').to_owned()));
+            if step.ends_with('!') {
+                screen.key_press(Key::Enter);
+            }
+        }
+    }
+    screen.run_steps(2);
+}
+
+#[test]
+fn every_path_works_on_real_lanes() {
+    let runtime = runtime();
+    let mut store = runtime.block_on(Store::start(2, false));
+    let mut cards = [
+        Behaviour::Decline,
+        Behaviour::DropAfter,
+        Behaviour::Approve,
+        Behaviour::DropAfter,
+    ]
+    .into_iter();
+    let terminal = Simulator::start(
+        0,
+        Box::new(move |_| cards.next().unwrap_or(Behaviour::Approve)),
+    )
+    .expect("a free port");
+    let (terminal_at, papers) = (
+        format!("POI-1@{}", terminal.address()),
+        store.folder.path().join("papers.txt"),
+    );
+    // The first lane's printer is switched off.
+    let devices: [&[&str]; 2] = [
+        &["--terminal", &terminal_at, "--printer", "127.0.0.1:9"],
+        &["--printer", text(&papers)],
+    ];
+    for (lane, devices) in store.lanes.iter_mut().zip(devices) {
+        lane.stop();
+        *lane = runtime.block_on(Lane::start_with(&lane.folder.clone(), devices));
+    }
+    runtime.block_on(store.wait_together());
+    let succeeded = Succeeded::default();
+    let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane], &succeeded));
+    let day = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../tests/processes/window_day.txt"
+    ))
+    .expect("the script");
+    let mut untried: BTreeSet<&str> = Command::NAMES.into_iter().chain(Query::NAMES).collect();
+    let mut codes = <[String; 2]>::default();
+    for (who, steps) in day
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .filter_map(|line| line.split_once(": "))
+    {
+        eprintln!("{who}: {steps}");
+        match (who, who.parse::<usize>()) {
+            (_, Ok(lane)) => {
+                for step in steps.split(", ") {
+                    play(
+                        &mut screens[lane - 1],
+                        &step
+                            .replace("RECEIPT", &codes[0])
+                            .replace("NOTE", &codes[1]),
+                    );
+                    note_codes(&screens[lane - 1], &mut codes);
+                }
+            }
+            ("terminal", _) => {
+                let is_deaf = steps == "deaf";
+                terminal.set_losing(Box::new(move || is_deaf));
+            }
+            ("elsewhere", _) => steps
+                .split(", ")
+                .for_each(|name| assert!(untried.remove(name))),
+            (kind, _) => {
+                let file = steps.replace(" / ", "\n").into_bytes();
+                runtime
+                    .block_on(store.lanes[0].client.import(Some(kind), file, &mut |_| ()))
+                    .expect("an import");
+            }
+        }
+        runtime.block_on(store.settle());
+    }
+    untried.retain(|name| !succeeded.borrow().contains(name));
+    assert!(untried.is_empty(), "never carried out: {untried:?}");
+    store.assert_verified();
+}
