@@ -12,6 +12,7 @@ use lane_http::ClientError;
 use serde_json::json;
 
 use crate::commands;
+use crate::commands::access::{AuthorArgs, BadgeArgs, TokenArgs};
 use crate::commands::bench::BenchCommand;
 use crate::commands::employee::EmployeeArgs;
 use crate::commands::hq::HqArgs;
@@ -62,6 +63,8 @@ enum Command {
     Invite {
         /// The running lane's folder.
         dir: PathBuf,
+        #[command(flatten)]
+        author: AuthorArgs,
     },
     /// Make this machine a lane of a store, with a code shown by `lanemesh invite`.
     Join(JoinArgs),
@@ -73,6 +76,10 @@ enum Command {
     Retire(RetireArgs),
     /// Choose another PIN, or note that somebody has left.
     Employee(EmployeeArgs),
+    /// Issue or revoke a badge, which an employee scans instead of typing a number and PIN.
+    Badge(BadgeArgs),
+    /// Issue or revoke a token, with which a program imports or invites.
+    Token(TokenArgs),
     /// Go on with one lane after most of the lanes were lost for good. Shows what is missing first.
     Recover(RecoverArgs),
     /// Run a head office, or publish at one.
@@ -123,7 +130,9 @@ pub fn run() -> ExitCode {
     let done = match command {
         Command::Demo(args) => commands::demo::run(&args, json),
         Command::Store { command } => commands::store::run(command),
-        Command::Invite { dir } => commands::invite::run(&dir),
+        Command::Invite { dir, author } => commands::invite::run(&dir, &author),
+        Command::Badge(args) => commands::access::badge(&args),
+        Command::Token(args) => commands::access::token(&args),
         Command::Join(args) => commands::join::run(args),
         Command::Lane(args) => commands::lane::run(&args, json),
         Command::Window(args) => commands::window::run(&args, json),

@@ -12,5 +12,13 @@ use mimalloc::MiMalloc;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> std::process::ExitCode {
+    create_private_files();
     cli::run()
+}
+
+/// Folders get mode 0700 and files 0600, including those that libraries create: databases, logs, exports.
+#[allow(unsafe_code)]
+fn create_private_files() {
+    // SAFETY: umask only sets a value of this process, and cannot fail.
+    unsafe { libc::umask(0o077) };
 }

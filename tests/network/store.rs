@@ -94,7 +94,7 @@ impl Lane {
             if let Ok(client) = LaneClient::of_folder(folder) {
                 let asked = client.clone();
                 if host.run(async move { asked.status().await }).await.is_ok() {
-                    return client;
+                    return client.authorized(sample::manager());
                 }
             }
             let waited = started.elapsed();

@@ -6,7 +6,8 @@ use std::net::TcpListener;
 use std::path::Path;
 
 use crate::common::{
-    Lane, Store, lanemesh, plain_items, run, run_json, runtime, scan, start, text, wait_for_end,
+    Lane, Store, as_manager, lanemesh, plain_items, run, run_json, runtime, scan, start, text,
+    wait_for_end,
 };
 use api::Problem;
 use catalog::EmployeeId;
@@ -56,7 +57,11 @@ fn damaged_csv(store: &Store) {
                 X3,\"never closed,grocery,1.00,none\n\
                 X4,Good again,grocery,2.00,none\n";
     std::fs::write(&file, rows).expect("a file");
-    let (exit, report) = run_json(&["import", text(&store.lane_folder(1)), text(&file)]);
+    let (exit, report) = run_json(&as_manager(&[
+        "import",
+        text(&store.lane_folder(1)),
+        text(&file),
+    ]));
     assert_eq!(exit, 4, "{report}");
     let problems = report["problems"].as_array().expect("problems");
     assert!(
@@ -73,7 +78,11 @@ fn damaged_csv(store: &Store) {
 fn other_currency(store: &Store) {
     let file = store.folder.path().join("settings.toml");
     std::fs::write(&file, "currency = \"EUR\"\n").expect("a file");
-    let refused = run(&["import", text(&store.lane_folder(1)), text(&file)]);
+    let refused = run(&as_manager(&[
+        "import",
+        text(&store.lane_folder(1)),
+        text(&file),
+    ]));
     assert_eq!(refused.status.code(), Some(1));
     let words = said(&refused);
     assert!(words.contains("prices are in USD"), "{words}");

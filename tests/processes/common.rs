@@ -42,6 +42,15 @@ pub fn run_json(arguments: &[&str]) -> (i32, Value) {
     (output.status.code().unwrap_or(-1), value)
 }
 
+/// Adds the sample store's first manager to a command whose second word is a lane's folder.
+pub fn as_manager<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
+    let file = Path::new(arguments[1]).with_extension("manager-pin");
+    let manager = sample::people().swap_remove(0);
+    std::fs::write(&file, manager.pin).expect("the temporary folder can be written");
+    let (number, file): (&str, &str) = (manager.number.leak(), text(&file).to_owned().leak());
+    [arguments, &["--manager", number, "--pin-file", file]].concat()
+}
+
 pub fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Runtime::new().expect("a runtime")
 }

@@ -94,6 +94,10 @@ impl Described {
         self.tried.insert(format!("{name} {known}"));
         let place = format!("/paths/{}/{name}", known.replace('/', "~1"));
         let request = self.http.request(method, format!("{}{path}", self.url));
+        let (manager, pin) = person(Role::Manager);
+        let request = request
+            .header("lanemesh-manager", manager)
+            .header("lanemesh-pin", pin);
         let mut request = request.bearer_auth(&self.token);
         match body {
             Value::Null => {}
@@ -243,6 +247,9 @@ fn a_lane_takes_and_answers_what_it_describes() {
         let pins = json!({ "pin": cashiers_pin, "new_pin": "73919" });
         api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
         let by_manager = json!({ "manager": manager, "pin": managers_pin });
+        api.get("/v1/author").await;
+        api.post(&format!("/v1/employees/{cashier}/badge"), by_manager.clone()).await;
+        api.refused("/v1/tokens/without-scopes", by_manager.clone()).await;
         api.post(&format!("/v1/employees/{cashier}/leave"), by_manager.clone()).await;
         api.post("/v1/invitations", Value::Null).await;
         let own = lane.client.view().await.expect("the lane answers").lane;

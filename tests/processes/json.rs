@@ -8,7 +8,7 @@ use std::path::Path;
 
 use demo::sample;
 
-use crate::common::{Store, run, run_json, runtime, text};
+use crate::common::{Store, as_manager, run, run_json, runtime, text};
 
 const DONE: i32 = 0;
 const FAILED: i32 = 1;
@@ -156,12 +156,16 @@ fn commands_at_a_running_lane_answer_in_json() {
         let lane = store.lane_folder(1);
         let lane = text(&lane);
         check(&["status", lane], DONE, &["store", "lane", "status"]);
-        check(&["invite", lane], DONE, &["code", "addresses"]);
+        check(&as_manager(&["invite", lane]), DONE, &["code", "addresses"]);
         let counts = ["kind", "imported", "problems", "problem_count"];
-        check(&["import", lane, &files.items], DONE, &counts);
+        check(&as_manager(&["import", lane, &files.items]), DONE, &counts);
         let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
         let damaged = write(store.folder.path(), "damaged.csv", rows);
-        check(&["import", lane, &damaged], ROWS_LEFT_OUT, &counts);
+        check(
+            &as_manager(&["import", lane, &damaged]),
+            ROWS_LEFT_OUT,
+            &counts,
+        );
         check_refused(&["import", lane, "none.csv"], FAILED, "none.csv");
         let nobody = ["--manager", "100"];
         check_refused(

@@ -27,6 +27,7 @@ mod signing;
 mod store;
 mod strangers;
 mod training;
+mod trust;
 mod verify;
 mod window;
 mod window_day;

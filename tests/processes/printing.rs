@@ -6,7 +6,7 @@ use devices::printer::PrinterSimulator;
 use sale::Command;
 use serde_json::Value;
 
-use crate::common::{LIMIT, Lane, Store, plain_items, run, run_json, runtime, text};
+use crate::common::{LIMIT, Lane, Store, as_manager, plain_items, run, run_json, runtime, text};
 
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
@@ -178,7 +178,7 @@ fn papers_have_the_stores_logo_and_go_with_their_receipt() {
         let said = "store_name = \"Logo store\"\nreceipt_logo = \"logo.png\"\n\
                     receipt_qr = \"https://example.com/{receipt}\"\n";
         std::fs::write(&settings, said).expect("a file");
-        let import = ["import", text(&lane.folder), text(&settings)];
+        let import = as_manager(&["import", text(&lane.folder), text(&settings)]);
         let missing = run(&import);
         let told = String::from_utf8_lossy(&missing.stderr).into_owned();
         assert!(

@@ -56,6 +56,8 @@ struct LaneTill<'a> {
     lane: &'a Lane,
     /// The newest entry that the lane has said it wrote.
     seq: u64,
+    /// The secret of the last credit note, which scenarios write as zeros.
+    secret: String,
 }
 
 impl LaneTill<'_> {
@@ -75,9 +77,19 @@ fn refusal(problem: Problem) -> Refusal {
 
 impl Till for LaneTill<'_> {
     fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
+        let text = &text.replace("-00000000", &format!("-{}", self.secret));
         let done = self.runtime.block_on(self.lane.try_do(command(text)));
         let done = done.map_err(refusal)?;
         self.seq = done.seq;
+        for event in &done.events {
+            if let Event::Tendered {
+                tender: sale::Tender::StoreCredit { number, .. },
+                ..
+            } = event
+            {
+                self.secret = number[number.len() - 8..].to_owned();
+            }
+        }
         Ok(done.events)
     }
 
@@ -101,7 +113,9 @@ impl Till for LaneTill<'_> {
 
 async fn import(lane: &Lane, kind: &str, text: &str) {
     let bytes = text.as_bytes().to_vec();
-    let report = lane.client.import(Some(kind), bytes, &mut |_| ()).await;
+    let manager = lane_http::Authorization::Manager("103".into(), sale::Pin("1111".to_owned()));
+    let client = lane.client.clone().authorized(manager);
+    let report = client.import(Some(kind), bytes, &mut |_| ()).await;
     let report = report.expect("the shop's data is imported");
     assert_eq!(report["problem_count"], 0, "{kind}: {report}");
 }
@@ -143,6 +157,7 @@ fn run_on_a_lane(
     let mut till = LaneTill {
         runtime,
         lane: &lane,
+        secret: String::new(),
         seq: 0,
     };
     let mut wrong = run(&scenario.at_lane(NUMBER), &mut till);

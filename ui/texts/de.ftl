@@ -235,6 +235,7 @@ told-printing-hint = Wartet, solange der Drucker nicht kann.
 told-gift-card = Auf der Karte: { $holds }
 told-last-change = Letzter Verkauf: Rückgeld { $change }
 told-mark-goods = Erst antippen, was zurückkommt.
+told-no-badge = Dieser Schritt braucht keinen Ausweis.
 told-no-receipt = Noch kein Bon.
 told-scan-first = Erst die Ware scannen.
 told-your-number = Sie haben hier die Nummer { $number }.

@@ -235,6 +235,7 @@ told-printing-hint = It waits where the printer cannot print yet.
 told-gift-card = The card holds { $holds }
 told-last-change = Last sale: change { $change }
 told-mark-goods = Touch what comes back first.
+told-no-badge = This step does not take a badge.
 told-no-receipt = There is no receipt yet.
 told-scan-first = Scan the goods first.
 told-your-number = You are number { $number } here.

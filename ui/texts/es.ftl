@@ -235,6 +235,7 @@ told-printing-hint = Espera si la impresora no puede.
 told-gift-card = La tarjeta tiene { $holds }
 told-last-change = Última venta: cambio { $change }
 told-mark-goods = Toque primero lo que vuelve.
+told-no-badge = Este paso no requiere credencial.
 told-no-receipt = Aún no hay ticket.
 told-scan-first = Escanee primero el artículo.
 told-your-number = Aquí tiene el número { $number }.

@@ -235,6 +235,7 @@ told-printing-hint = En attente si l'imprimante est occupée.
 told-gift-card = La carte contient { $holds }
 told-last-change = Dernière vente : { $change } rendus
 told-mark-goods = Touchez d'abord les retours.
+told-no-badge = Cette étape ne demande pas de badge.
 told-no-receipt = Pas encore de ticket.
 told-scan-first = Scannez d'abord l'article.
 told-your-number = Vous avez ici le numéro { $number }.

@@ -5,6 +5,7 @@
 //! every lane. Nothing in this crate does I/O, knows a clock or draws randomness.
 
 mod attributes;
+mod card_data;
 mod code;
 mod coupon;
 mod customer;
@@ -19,6 +20,7 @@ mod settings;
 mod tender_rule;
 
 pub use attributes::Attributes;
+pub use card_data::{any_card_data, code_holds_card_data, holds_card_data};
 pub use code::{CodeError, EmbeddedLayout, Embeds, Gtin, ItemCode};
 pub use coupon::{Least, Purchase, PurchaseRule, Purchases};
 pub use customer::{

@@ -86,6 +86,11 @@ pub trait Reference {
     /// Shared, because every command needs them.
     fn settings(&self) -> Arc<Settings>;
 
+    /// The employee to whom the badge with this code was issued.
+    fn badge_holder(&self, _code: &str) -> Option<Employee> {
+        None
+    }
+
     /// The recall of an item, where there is one.
     fn recall(&self, _item: &ItemId) -> Option<Recall> {
         None

@@ -178,7 +178,7 @@ impl LaneProcess {
                     folder: folder.to_owned(),
                     ready_after: process.age(),
                     process,
-                    client,
+                    client: client.authorized(crate::sample::manager()),
                 });
             }
             if process.end().is_some() || process.age() > limit {

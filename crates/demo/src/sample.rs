@@ -7,6 +7,7 @@ use std::io::Read;
 
 use catalog::{Customer, Import, Item, Record, Role};
 use flate2::read::MultiGzDecoder;
+use lane_http::Authorization;
 use money::Currency;
 use serde::Deserialize;
 
@@ -64,6 +65,16 @@ pub struct Person {
 /// Everyone who can sign in, as the file has them.
 pub fn people() -> Vec<Person> {
     rows(text_of("employees"))
+}
+
+/// The first manager, who imports and invites.
+pub fn manager() -> Authorization {
+    let found = people()
+        .into_iter()
+        .find(|person| person.role == Role::Manager);
+    found.map_or(Authorization::None, |person| {
+        Authorization::Manager(person.number.as_str().into(), sale::Pin(person.pin))
+    })
 }
 
 /// Something worth scanning, and what it shows.

@@ -215,6 +215,7 @@ async fn answering(member: &mut FleetMember) -> anyhow::Result<()> {
 /// A client for the process that runs on the lane now.
 fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
     let client = member.process.pid().and_then(|pid| client_of(member, pid));
+    let client = client.map(|client| client.authorized(sample::manager()));
     client.with_context(|| format!("{} is not running", member.process.title))
 }
 

@@ -127,6 +127,18 @@ pub fn wants_signature(receipt: &Receipt) -> bool {
     cards(receipt).any(|(_, card)| card.approval.signature)
 }
 
+/// What fits an 80 mm roll. A longer code loses its store's mark there, and is printed as a QR code, too.
+const BARCODE_CHARS_MAX: usize = 20;
+
+/// An employee's badge, as a PDF file to print.
+pub fn badge_pdf(holder: &str, code: &str) -> Vec<u8> {
+    let mut doc = Document::new(catalog::Language::default());
+    doc.text(crate::Align::Center, Emphasis::Bold, holder);
+    doc.push(Block::Barcode(code.to_owned()));
+    doc.push(Block::Qr(code.to_owned()));
+    crate::pdf::render(&doc, holder)
+}
+
 fn credit_note(receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
     let (number, worth) =
         credits(receipt).reduce(|(number, sum), (_, more)| (number, sum + more))?;
@@ -144,7 +156,12 @@ fn credit_note(receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
     doc.columns(Emphasis::Tall, &label, &words.money(worth));
     doc.push(Block::Rule);
     doc.push(Block::Blank);
-    doc.push(Block::Barcode(code));
+    if code.len() > BARCODE_CHARS_MAX {
+        doc.push(Block::Barcode(number.clone()));
+        doc.push(Block::Qr(code));
+    } else {
+        doc.push(Block::Barcode(code));
+    }
     Some(doc)
 }
 

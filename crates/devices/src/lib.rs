@@ -30,7 +30,7 @@ mod typeset;
 mod wire;
 mod words;
 
-pub use beside::{Beside, wants_signature};
+pub use beside::{Beside, badge_pdf, wants_signature};
 pub use customer_display::customer_display;
 pub use document::{Align, Block, COLUMNS, Document, DocumentError, Emphasis};
 pub use paper::{PaperFormat, Title};

@@ -505,7 +505,10 @@ fn tender_detail(tender: &Tender, words: Words) -> Option<String> {
             .said(words.0),
         ),
         Tender::Cheque { number, .. } => Some(number.clone()),
-        Tender::StoreCredit { number, .. } => Some(paper::CreditNote { number }.said(words.0)),
+        Tender::StoreCredit { number, .. } => {
+            let number = sale::credit_note_label(number);
+            Some(paper::CreditNote { number }.said(words.0))
+        }
         Tender::GiftCard { number, left, .. } => Some(
             paper::Holds {
                 number: ending(number),

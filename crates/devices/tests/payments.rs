@@ -160,6 +160,7 @@ impl Till {
             lookups: None,
             rights: &LocalRights,
             terminal: Some("POI-1"),
+            keyed_hash: &|_| 0,
             pin_matches: &|employee, pin| employee.pin_hash == pin.0,
         })
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use api::{API_FILE, ApiAddress, CommandRequest, Done, LaneStatus, LaneView, Problem, TOKEN_FILE};
 use catalog::EmployeeId;
 use futures::StreamExt;
-use lane::PapersSent;
+use lane::{Authorization, PapersSent};
 use ledger::LaneId;
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use sale::{ApprovalAsked, Command, Pin, PriceCheck};
@@ -14,6 +14,9 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+pub(crate) const MANAGER_HEADER: &str = "lanemesh-manager";
+pub(crate) const PIN_HEADER: &str = "lanemesh-pin";
+pub(crate) const TOKEN_HEADER: &str = "lanemesh-token";
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
@@ -39,6 +42,7 @@ pub struct LaneClient {
     http: reqwest::Client,
     url: String,
     token: String,
+    authorization: Authorization,
 }
 
 impl LaneClient {
@@ -67,15 +71,39 @@ impl LaneClient {
             .map_err(|error| ClientError::Unreachable(error.to_string()))?;
         Ok(LaneClient {
             http,
+            authorization: Authorization::None,
             url: address.url,
             token: read(TOKEN_FILE)?.trim().to_owned(),
         })
     }
 
+    /// The same client, which imports and invites as a manager or a program.
+    pub fn authorized(self, authorization: Authorization) -> LaneClient {
+        LaneClient {
+            authorization,
+            ..self
+        }
+    }
+
     fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        self.http
-            .request(method, format!("{}{path}", self.url))
-            .bearer_auth(&self.token)
+        let request = self.http.request(method, format!("{}{path}", self.url));
+        let request = request.bearer_auth(&self.token);
+        match &self.authorization {
+            Authorization::None => request,
+            Authorization::Manager(number, pin) => request
+                .header(MANAGER_HEADER, &number.0)
+                .header(PIN_HEADER, &pin.0),
+            Authorization::Token(token) => request.header(TOKEN_HEADER, token),
+        }
+    }
+
+    /// Posts JSON to a path and reads its answer.
+    pub async fn post(
+        &self,
+        path: &str,
+        body: &serde_json::Value,
+    ) -> Result<serde_json::Value, ClientError> {
+        read(send(self.request(Method::POST, path).json(body)).await?).await
     }
 
     async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ClientError> {

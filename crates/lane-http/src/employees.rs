@@ -37,7 +37,7 @@ pub async fn leave(
     manager: &EmployeeId,
     pin: &Pin,
 ) -> Result<(), Problem> {
-    lane.prove(manager, pin, Role::Manager).await?;
+    let manager = &lane.prove(manager, pin, Role::Manager).await?.id;
     let employees = lane.read(|tables| StoreView::new(tables).employees());
     let employees = employees.map_err(|error| unavailable(&error))?;
     let Some(employee) = employees.iter().find(|known| known.id == *number) else {
@@ -56,6 +56,12 @@ pub async fn leave(
         left: true,
         ..employee.clone()
     };
+    // Otherwise the old badge would work again if they were rehired.
+    lane.revoke(
+        manager.clone(),
+        ledger::CredentialHolder::Employee(number.clone()),
+    )
+    .await?;
     keep(lane, manager, left).await
 }
 

@@ -8,4 +8,5 @@ pub mod pins;
 mod server;
 
 pub use client::{ClientError, Invitation, LaneClient};
+pub use lane::Authorization;
 pub use server::{bind, serve};

@@ -22,8 +22,14 @@ pub fn hash(pin: &str, random: &dyn Random) -> String {
 
 /// Whether the PIN is the employee's. Takes some 20 ms, right or wrong.
 pub fn matches(employee: &Employee, pin: &Pin) -> bool {
-    PasswordHash::new(&employee.pin_hash)
-        .is_ok_and(|hash| argon2().verify_password(pin.0.as_bytes(), &hash).is_ok())
+    let Ok(hash) = PasswordHash::new(&employee.pin_hash) else {
+        // An unknown employee has no hash, and must not be answered any faster.
+        let mut unused = [0; 32];
+        let _ = argon2().hash_password_into(pin.0.as_bytes(), &[0; 16], &mut unused);
+        std::hint::black_box(unused);
+        return false;
+    };
+    argon2().verify_password(pin.0.as_bytes(), &hash).is_ok()
 }
 
 #[cfg(test)]

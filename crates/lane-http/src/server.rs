@@ -5,6 +5,7 @@
 //! drive the lane. `GET /v1/openapi.json` answers a description of it, which is made from the routes and the types
 //! of their handlers.
 
+mod access;
 mod approvals;
 mod customers;
 mod day;
@@ -38,8 +39,8 @@ use catalog::{
 };
 use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
-use lane::{INVITATION_MINUTES, Lane, LaneEvent, RetireError};
-use ledger::{DayTotal, ExceptionKind, ExceptionRecord, LaneId, Seq, StoreView};
+use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent};
+use ledger::{DayTotal, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
 use sale::{BusinessDay, Pin, Refusal};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -49,6 +50,7 @@ use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 
 use crate::client::{ImportLine, Invitation};
 use crate::import::{self, ImportReport, ImportSource};
+use access::Author;
 use description::{Answered, Described, Operation};
 
 /// The largest body of a command, in bytes.
@@ -159,6 +161,7 @@ fn routes() -> Vec<Route> {
     let parts = [
         register_routes(),
         store_routes(),
+        access::routes(),
         approvals::routes(),
         customers::routes(),
         day::routes(),
@@ -515,25 +518,24 @@ async fn retire(
     Path(lane): Path<LaneId>,
     Json(retiring): Json<Retiring>,
 ) -> Result<Json<RetiredLane>, Failure> {
-    let retired = local
+    let given = Authorization::Manager(retiring.manager.as_str().into(), retiring.pin);
+    let manager = local.lane.authorize(&given).await.map_err(failure)?;
+    match local
         .lane
-        .retire(lane, &retiring.manager, &retiring.pin)
-        .await;
-    match retired {
-        Ok(()) => Ok(Json(RetiredLane { lane })),
-        Err(error @ RetireError::Propose(_)) => Err(unavailable(error)),
-        Err(error) => {
-            let message = error.to_string();
-            Err(Failure(
-                StatusCode::CONFLICT,
-                Problem::Unavailable { message },
-            ))
-        }
+        .retire(lane, &manager)
+        .await
+        .map_err(unavailable)?
+    {
+        Outcome::Refused { reason: message } => Err(Failure(
+            StatusCode::CONFLICT,
+            Problem::Unavailable { message },
+        )),
+        _ => Ok(Json(RetiredLane { lane })),
     }
 }
 
-async fn invite(State(local): Shared) -> Result<Json<Invitation>, Failure> {
-    let code = local.lane.invite().await.map_err(unavailable)?;
+async fn invite(State(local): Shared, Author(author): Author) -> Result<Json<Invitation>, Failure> {
+    let code = local.lane.invite_as(&author).await.map_err(failure)?;
     let network = &local.lane.providers().network;
     let addresses: Vec<String> = network
         .local_addresses()
@@ -553,9 +555,6 @@ struct ImportQuery {
     #[serde(default)]
     #[schemars(schema_with = "import_kinds")]
     kind: Option<String>,
-    /// Who imports, for the log.
-    #[serde(default)]
-    author: Option<String>,
 }
 
 fn import_kinds(_: &mut SchemaGenerator) -> Schema {
@@ -583,12 +582,13 @@ impl Answered for ImportLines {
 
 async fn import(
     State(local): Shared,
+    Author(author): Author,
     Query(query): Query<ImportQuery>,
     body: Bytes,
 ) -> Result<ImportLines, Failure> {
     let source = ImportSource {
         kind: query.kind,
-        author: query.author.unwrap_or_else(|| "api".to_owned()),
+        author,
         bytes: body,
     };
     let (lines, receiver) = tokio::sync::mpsc::channel::<String>(PROGRESS_MAX);

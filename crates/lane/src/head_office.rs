@@ -15,10 +15,12 @@ use committed::CommittedHere;
 pub fn start(
     core: &Core,
     parts: &LaneParts,
+    register: &crate::register::RegisterHandle,
     tasks: &mut Tasks,
 ) -> Option<watch::Receiver<ShipStatus>> {
     let link = parts.hq.clone()?;
     let committed = CommittedHere {
+        register: register.clone(),
         state: core.state.clone(),
         proposer: core.proposer.clone(),
     };

@@ -3,8 +3,11 @@
 //! Nothing in here names tokio's clock, libp2p, SQLite or mDNS; `production` wires those in, and a
 //! simulator can wire in others.
 
+mod access;
+mod audit_trail;
 mod close;
 mod cluster;
+mod guesses;
 mod head_office;
 mod identity;
 mod peripherals;
@@ -22,15 +25,17 @@ pub mod words;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{Answer, CommandRequest, ItemFound, LaneView};
+use api::{Answer, CommandRequest, ItemFound, LaneView, Problem};
 use catalog::Customer;
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
-use ledger::{LaneId, LeftWhy, Outcome, Proposal, Run, Seq, StoreView, TableError, Tables};
+use ledger::{AuditAction, Outcome, Proposal, Run, Seq, StoreView, TableError, Tables};
 use providers::{DiskError, Providers, Random, SharedClock, SharedDisk, SharedNetwork, timeout};
+use sale::Refusal;
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::{broadcast, watch};
 
+pub use access::Authorization;
 pub use cluster::heartbeat::MembershipFault;
 pub use cluster::invitation::{Code, VALID_FOR_MINUTES as INVITATION_MINUTES};
 pub use cluster::join::{JoinParts, join, leave_behind};
@@ -61,7 +66,6 @@ use cluster::run_registry::RunRegistry;
 use head_office::hq_receipts::HqReceiptCache;
 use peripherals::Peripherals;
 use register::approvals::Approvals;
-use register::authority::Authority;
 use register::{RegisterHandle, prices, search};
 use replication::flush_signal::FlushSignal;
 use replication::hybrid_clock::HybridClock;
@@ -103,17 +107,6 @@ pub enum LaneError {
     Outdated { supports: u16, store: u16 },
 }
 
-/// Why a lane was not taken out of the store.
-#[derive(Debug, thiserror::Error)]
-pub enum RetireError {
-    #[error(transparent)]
-    NoAuthority(#[from] NoAuthority),
-    #[error(transparent)]
-    Propose(#[from] ProposeFailure),
-    #[error("{0}")]
-    Refused(String),
-}
-
 /// A running lane. Clones share it.
 #[derive(Clone)]
 pub struct Lane {
@@ -152,7 +145,7 @@ struct Shared {
     hq_receipts: Arc<HqReceiptCache>,
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
-    pin_check: PinCheck,
+    guesses: guesses::GuessLimit,
     copies: Arc<JournalMirror>,
     flush_signal: FlushSignal,
     agreed: watch::Receiver<Seq>,
@@ -181,7 +174,7 @@ impl Lane {
     }
 
     /// Carries out a register command; returns once it is durable, or refused.
-    pub async fn command(&self, request: CommandRequest) -> Answer {
+    pub async fn command(&self, mut request: CommandRequest) -> Answer {
         if planted::is("sale-waits-for-quorum") {
             let mut view = self.view();
             let together = view.wait_for(|view| view.status.mode == api::Mode::Together);
@@ -194,7 +187,44 @@ impl Lane {
                 .await,
             );
         }
-        self.shared.register.command(request).await
+        // The id is journalled. Its hash serves as well, and a random id is never refused by accident.
+        if let Some(id) = request
+            .id
+            .as_mut()
+            .filter(|id| catalog::holds_card_data(id))
+        {
+            *id = blake3::hash(id.as_bytes()).to_hex()[..8].to_owned();
+        }
+        if !guesses::presents_number(&request.command) {
+            return self.shared.register.command(request).await;
+        }
+        let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
+        guesses
+            .check(now)
+            .map_err(|refusal| self.refusal(refusal))?;
+        let answer = self.shared.register.command(request).await;
+        if let Err(Problem::Refused { refusal, .. }) = &answer
+            && matches!(
+                refusal,
+                Refusal::UnknownGiftCard { .. } | Refusal::UnknownCredit { .. }
+            )
+        {
+            guesses.miss(now);
+        }
+        answer
+    }
+
+    /// The balance of a gift card that someone presents. Unknown numbers count as guesses.
+    pub fn gift_card_balance(&self, number: &str) -> Result<Option<money::Money>, Problem> {
+        let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
+        guesses
+            .check(now)
+            .map_err(|refusal| self.refusal(refusal))?;
+        let balance = self.gift_card(number).map_err(replies::unavailable)?;
+        if balance.is_none() {
+            guesses.miss(now);
+        }
+        Ok(balance)
     }
 
     /// What the window shows, whenever it changes.
@@ -262,15 +292,31 @@ impl Lane {
         search::customers(&self.shared.core.tentative, words).await
     }
 
-    /// Has the store agree on a change. Who has the answer finds the change at this lane, unless it is
+    /// Journals a change and has the store agree on it. Who has the answer finds the change at this lane, unless it is
     /// further behind than [`SHOWN_LIMIT`].
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
+        let journalled = match self.clear(command).await {
+            Ok(journalled) => journalled,
+            Err(reason) => return Ok(Outcome::Refused { reason }),
+        };
         let outcome = self
             .shared
             .core
             .proposer
             .propose(command, MANAGER_LIMIT)
-            .await?;
+            .await;
+        let failure = match &outcome {
+            Ok(Outcome::Refused { reason }) => Some(reason.clone()),
+            Ok(_) => None,
+            Err(failure) => Some(failure.to_string()),
+        };
+        if let Some(((by, seq), reason)) = journalled.zip(failure) {
+            let action = AuditAction::Unconfirmed { seq, reason };
+            if let Err(error) = self.shared.register.audit(&by, action).await {
+                tracing::warn!(error, "a failed change was not journalled as such");
+            }
+        }
+        let outcome = outcome?;
         if let Outcome::Changed { version } = &outcome {
             let mut view = self.view();
             let there = view.wait_for(|view| view.status.book_version >= version.0);
@@ -293,31 +339,6 @@ impl Lane {
         self.propose(&command).await?;
         self.shared.providers.network.set_joining(true);
         Ok(code)
-    }
-
-    /// Takes a lane out of the store for good, on a manager's word.
-    pub async fn retire(
-        &self,
-        lane: LaneId,
-        manager: &str,
-        pin: &sale::Pin,
-    ) -> Result<(), RetireError> {
-        let shared = &self.shared;
-        let by = shared
-            .core
-            .state
-            .read(|tables| Authority::new(tables).manager(Some((manager, pin)), &shared.pin_check));
-        let by = by.map_err(|error| NoAuthority::Unreadable(error.to_string()))??;
-        let command = Proposal::Retire {
-            lane,
-            why: LeftWhy::Retired,
-            by,
-            now_ms: shared.providers.clock.wall_ms(),
-        };
-        match self.propose(&command).await? {
-            Outcome::Refused { reason } => Err(RetireError::Refused(reason)),
-            _ => Ok(()),
-        }
     }
 
     /// This lane's part in the store's agreement, as it is now.

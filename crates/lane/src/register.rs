@@ -81,6 +81,8 @@ pub enum RegisterError {
 pub struct RegisterParts {
     pub core: Core,
     pub pin_check: PinCheck,
+    /// Random, and never stored: see [`sale::Context::keyed_hash`].
+    pub hash_key: [u8; 32],
     /// Becomes true when the lane closes; what was asked before is still answered.
     pub closing: watch::Receiver<bool>,
     /// Told of receipts, which the other lanes are to have at once.
@@ -242,8 +244,8 @@ impl Task {
             if arrived == 0 {
                 break;
             }
-            if let Some((originals, reply)) = carried {
-                let written = self.carry_over(originals).await;
+            if let Some((facts, reply)) = carried {
+                let written = self.write(facts).await;
                 // Whoever asked may have gone; it finds out when it looks again.
                 let _ = reply.send(written);
             }
@@ -292,17 +294,14 @@ impl Task {
         fencing.map(MembershipFault::in_words)
     }
 
-    async fn carry_over(&mut self, originals: Vec<Entry>) -> Result<(), StorageError> {
+    async fn write(&mut self, facts: Vec<Fact>) -> Result<Seq, StorageError> {
         let before = self.now.clone();
-        let facts = originals
-            .into_iter()
-            .map(|entry| Fact::CarriedOver { entry });
-        let entries = facts.map(|fact| self.seal(fact)).collect();
+        let entries = facts.into_iter().map(|fact| self.seal(fact)).collect();
         let written = self.parts.core.journal.append(entries).await;
         if written.is_err() {
             self.now = before;
         }
-        written
+        written.map(|()| self.now.head.next_seq - 1)
     }
 
     async fn group(&mut self, group: &mut Vec<Request>, state: &watch::Sender<Arc<RegisterState>>) {

@@ -35,20 +35,17 @@ impl Lane {
             Query::Items { words } => reply(self.search(&words).await, QueryReply::Items),
             Query::Tiles => reply(self.tiles().await, QueryReply::Tiles),
             Query::Customers { words } => {
-                let found = self.customers(&words).await.map_err(unavailable)?;
-                Ok(QueryReply::Customers(
-                    found.into_iter().map(CustomerFound::from).collect(),
-                ))
+                self.find_customers(&words).await.map(QueryReply::Customers)
             }
-            Query::Customer { customer } => self.known_customer(&customer),
-            Query::Purchases { customer } => self.purchases(&customer),
+            Query::Customer { customer } => self.known_customer(&customer).await,
+            Query::Purchases { customer } => self.purchases(&customer).await,
             Query::Receipt { receipt } => {
                 let found = self.receipt_of_any_store(&receipt).await;
                 let (sold, _) = found.map_err(|error| self.not_kept(&error))?;
                 Ok(QueryReply::Receipt(Box::new(ReceiptFound::from(&sold))))
             }
             Query::Slips => self.slips(),
-            Query::GiftCard { number } => match self.gift_card(&number).map_err(unavailable)? {
+            Query::GiftCard { number } => match self.gift_card_balance(&number)? {
                 Some(holds) => Ok(QueryReply::GiftCard { number, holds }),
                 None => Err(self.refusal(Refusal::UnknownGiftCard { number })),
             },
@@ -108,7 +105,8 @@ impl Lane {
         Ok(QueryReply::Slips(found.collect()))
     }
 
-    fn purchases(&self, customer: &CustomerId) -> Result<QueryReply, Problem> {
+    async fn purchases(&self, customer: &CustomerId) -> Result<QueryReply, Problem> {
+        self.viewing(vec![customer.clone()]).await?;
         let page = self.query(|queries| queries.store.receipts_of(customer, None, ROWS_MAX));
         let page = page.map_err(unavailable)?;
         let page = page.ok_or_else(|| self.missing(missing::CUSTOMER))?;
@@ -124,8 +122,8 @@ impl Lane {
     }
 
     async fn invitation(&self) -> Result<QueryReply, Problem> {
-        self.needs(Role::Manager)?;
-        let code = self.invite().await.map_err(unavailable)?;
+        let manager = self.needs(Role::Manager)?;
+        let code = self.invite_as(&manager.employee.0).await?;
         Ok(QueryReply::Invited {
             code: code.text(),
             valid_minutes: INVITATION_MINUTES,
@@ -158,6 +156,9 @@ impl Lane {
         });
         let (settings, departments, has_tax) = read.map_err(unavailable)?;
         let cashier = self.needs(settings.role_for(Permission::OverridePrice))?;
+        if catalog::code_holds_card_data(code) || catalog::holds_card_data(&description) {
+            return Err(self.refusal(Refusal::CardData));
+        }
         let price = Money::parse(price, settings.currency);
         let price = price.map_err(|error| self.refusal(Refusal::amount(error)))?;
         let other = Department {
@@ -203,7 +204,7 @@ impl Lane {
         self.shared.view.borrow().language
     }
 
-    fn refusal(&self, refusal: Refusal) -> Problem {
+    pub(crate) fn refusal(&self, refusal: Refusal) -> Problem {
         Problem::refused(refusal, self.language())
     }
 
@@ -215,11 +216,20 @@ impl Lane {
         unavailable(error.said(self.language()))
     }
 
-    fn known_customer(&self, number: &CustomerId) -> Result<QueryReply, Problem> {
+    async fn known_customer(&self, number: &CustomerId) -> Result<QueryReply, Problem> {
+        self.viewing(vec![number.clone()]).await?;
         match self.customer(number).map_err(unavailable)? {
             Some(known) => Ok(QueryReply::Customer(Box::new(known))),
             None => Err(self.missing(missing::CUSTOMER)),
         }
+    }
+
+    /// Searches customers for whoever is signed in.
+    pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerFound>, Problem> {
+        let found = self.customers(words).await.map_err(unavailable)?;
+        self.viewing(found.iter().map(|one| one.id.clone()).collect())
+            .await?;
+        Ok(found.into_iter().map(CustomerFound::from).collect())
     }
 
     /// The customer for whom a number stands, with what they bought.

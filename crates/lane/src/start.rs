@@ -117,6 +117,7 @@ impl Lane {
             raft: core.consensus.status(),
             core: core.clone(),
             pin_check: parts.pin_check.clone(),
+            hash_key: blake3::hash(&parts.providers.random.id()).into(),
             closing: closing_seen,
             flush_signal: flush_signal.clone(),
             trouble: trouble_seen,
@@ -142,7 +143,7 @@ impl Lane {
         };
         cluster::start(entered, &parts, duties, &mut tasks);
         let agreed = replication::start(&core, &flush_signal, &register, &mut tasks);
-        let shipping = head_office::start(&core, &parts, &mut tasks);
+        let shipping = head_office::start(&core, &parts, &register, &mut tasks);
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
         let reports = (shipping, warnings, trouble.subscribe());
         let view = show(&core, begun, &copies, &approvals, &peripherals, reports);
@@ -157,7 +158,7 @@ impl Lane {
                 hq_receipts,
                 peripherals,
                 view,
-                pin_check: parts.pin_check,
+                guesses: Default::default(),
                 copies,
                 flush_signal,
                 agreed,

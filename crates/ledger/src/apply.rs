@@ -88,15 +88,7 @@ impl Rules<'_, '_> {
                 code_hash,
                 expires_ms,
                 ..
-            } => {
-                let record = InvitationRecord {
-                    code_hash: *code_hash,
-                    expires_ms: expires_ms + planted::noise("clock-in-apply"),
-                    used_by: None,
-                };
-                self.put(Table::Invitation, &invitation.to_be_bytes(), &record)?;
-                Ok(Outcome::Done)
-            }
+            } => self.invite(*invitation, *code_hash, *expires_ms),
             Proposal::Admit {
                 invitation,
                 lane,
@@ -104,6 +96,9 @@ impl Rules<'_, '_> {
                 peer,
                 now_ms,
             } => self.admit_invited(*invitation, *lane, lane_name, peer, *now_ms),
+            Proposal::Credential {
+                holder, credential, ..
+            } => self.credential(holder, credential.as_ref()),
             Proposal::HqCursor { cursor } => self.move_hq_cursor(*cursor),
             Proposal::Retire {
                 lane,
@@ -119,6 +114,21 @@ impl Rules<'_, '_> {
             } => self.recover(*epoch, *keeper, by, *now_ms),
             Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
         }
+    }
+
+    fn invite(
+        &mut self,
+        invitation: crate::InvitationId,
+        code_hash: [u8; 32],
+        expires_ms: u64,
+    ) -> Result<Outcome, TableError> {
+        let record = InvitationRecord {
+            code_hash,
+            expires_ms: expires_ms + planted::noise("clock-in-apply"),
+            used_by: None,
+        };
+        self.put(Table::Invitation, &invitation.to_be_bytes(), &record)?;
+        Ok(Outcome::Done)
     }
 
     fn move_hq_cursor(&mut self, cursor: u64) -> Result<Outcome, TableError> {
@@ -267,6 +277,7 @@ impl Rules<'_, '_> {
                     }
                     Fact::LaneClosed => lane.closed = true,
                     Fact::Register { .. }
+                    | Fact::Audit { .. }
                     | Fact::SellingResumed { .. }
                     | Fact::CarriedOver { .. } => {}
                 }
@@ -293,6 +304,7 @@ impl Rules<'_, '_> {
             Fact::Register { .. }
             | Fact::LaneStarted { .. }
             | Fact::LaneClosed
+            | Fact::Audit { .. }
             | Fact::SellingResumed { .. } => Ok(()),
         }?;
         match fact {
@@ -303,12 +315,16 @@ impl Rules<'_, '_> {
                 if let Event::Signing { what, .. } = event {
                     self.signed(global, what)?;
                 }
+                if let Event::SignInFailed { employee, at } = event {
+                    self.wrong_pin(entry, employee, *at)?;
+                }
                 self.card(entry, event)?;
                 self.customers(entry, event)?;
                 self.day(entry, event)
             }
             Fact::LaneStarted { .. }
             | Fact::LaneClosed
+            | Fact::Audit { .. }
             | Fact::SellingResumed { .. }
             | Fact::CarriedOver { .. } => Ok(()),
         }

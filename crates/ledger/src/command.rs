@@ -7,7 +7,7 @@ use sale::{LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{Entry, Epoch, InvitationId, LeftWhy, Run, Seq};
+use crate::{Credential, CredentialHolder, Entry, Epoch, InvitationId, LeftWhy, Run, Seq};
 
 /// The version of the command encoding that this release writes, the first byte of each.
 pub const COMMAND_FORMAT: u8 = 1;
@@ -32,6 +32,12 @@ pub enum Proposal {
     Reference {
         author: String,
         records: Vec<Record>,
+    },
+    /// Issues a badge or a token in place of the holder's last one; `None` revokes it.
+    Credential {
+        author: String,
+        holder: CredentialHolder,
+        credential: Option<Credential>,
     },
     /// A one-time code was shown on a member lane.
     Invite {

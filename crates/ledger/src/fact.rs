@@ -1,9 +1,10 @@
 //! What can happen on a lane.
 
+use catalog::CustomerId;
 use sale::Event;
 use serde::{Deserialize, Serialize};
 
-use crate::Entry;
+use crate::{Entry, Seq};
 
 /// The content of a journal entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,8 +28,33 @@ pub enum Fact {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         request: Option<String>,
     },
+    /// Something was done outside the register. `by` is an employee's number, a program or head office.
+    Audit { by: String, action: AuditAction },
     /// An entry that another machine wrote under a lane's id, in a journal that parts from the one
     /// that the store has of that lane: a copy of its disk was at work. Kept here as it was written,
     /// by a lane that held it, so that it is not lost with that machine.
     CarriedOver { entry: Entry },
+}
+
+/// What the audit trail records.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AuditAction {
+    /// Written before the store is asked to agree, so that a crash cannot hide a change.
+    Changed(Vec<AuditedChange>),
+    /// The store refused the changes that end at entry `seq` of this journal, or did not answer in time.
+    Unconfirmed {
+        seq: Seq,
+        reason: String,
+    },
+    ViewedCustomers(Vec<CustomerId>),
+}
+
+/// One value before and after a change; `None` where there is none.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditedChange {
+    /// Such as `item 4011 price`.
+    pub what: String,
+    pub before: Option<String>,
+    pub after: Option<String>,
 }

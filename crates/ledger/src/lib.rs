@@ -4,6 +4,7 @@
 //! `apply` is pure: no clock, no randomness, no I/O, no unordered iteration. The same commands in
 //! the same order give the same state, and the same state hash, on every lane.
 
+mod access;
 mod admission;
 mod apply;
 mod cards;
@@ -26,11 +27,12 @@ mod store;
 mod tables;
 mod tentative;
 
+pub use access::{Credential, CredentialHolder, TokenScope};
 pub use apply::apply;
 pub use cluster_version::{CLUSTER_VERSION, Gate};
 pub use command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
 pub use entry::{ENTRY_BYTES_MAX, Entry, EntryBody, EntryError, EntryHash, Head, Hlc, Seq};
-pub use fact::Fact;
+pub use fact::{AuditAction, AuditedChange, Fact};
 pub use limits::GIVEN_DAYS_KEPT;
 pub use membership::{BARRED_RUNS_KEPT, Epoch, Left, LeftWhy, Run};
 pub use publish::PUBLICATIONS_KEPT;

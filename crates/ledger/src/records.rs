@@ -355,6 +355,8 @@ pub enum ExceptionKind {
     CardUnpaid,
     /// Lanes that could not reach each other said of a customer what does not go together.
     CustomerConflict,
+    /// Several wrong PINs for one employee on one day, or several unknown numbers.
+    WrongPins,
 }
 
 /// Something no rule settled, or a rule settled in a way a person should know.

@@ -464,6 +464,13 @@ impl Reference for StoreView<'_> {
         }
     }
 
+    fn badge_holder(&self, code: &str) -> Option<Employee> {
+        match self.holder_of(code).ok()?? {
+            crate::CredentialHolder::Employee(id) => self.employee(&id),
+            crate::CredentialHolder::Program(_) => None,
+        }
+    }
+
     fn recall(&self, item: &ItemId) -> Option<Recall> {
         self.look_up(Table::Recall, item.0.as_bytes())
     }

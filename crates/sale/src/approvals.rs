@@ -57,7 +57,8 @@ impl ApprovalOpen {
         if register.training.is_some() {
             return Err(Refusal::InTraining);
         }
-        let reason = people::why(command, reason)?;
+        let reason =
+            crate::decide::without_card_data(&(command, reason), people::why(command, reason))?;
         let asked = ApprovalAsked {
             id,
             lane_number: ctx.lane_number,

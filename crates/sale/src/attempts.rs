@@ -20,8 +20,16 @@ const FREE: u32 = 3;
 const WAIT_FIRST_S: u64 = 5;
 /// The longest wait, in seconds.
 const WAIT_MAX_S: u64 = 300;
-/// The most numbers whose wrong PINs a lane remembers; the oldest is forgotten first.
-const NUMBERS_MAX: usize = 100;
+/// Unknown numbers share this many counters, so inventing numbers never displaces an employee's counter.
+const PLACEHOLDERS: u64 = 256;
+const PLACEHOLDER_PREFIX: &str = "unknown #";
+/// A counter is dropped after a day without a wrong PIN, long after its wait is over.
+const KEPT_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// What stands in for the unknown number with this hash.
+pub(crate) fn placeholder(hash: u64) -> EmployeeId {
+    EmployeeId(format!("{PLACEHOLDER_PREFIX}{}", hash % PLACEHOLDERS))
+}
 
 /// Wrong PINs in a row for one number on this lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -55,6 +63,11 @@ impl Attempts {
 pub struct WrongPins(BTreeMap<EmployeeId, Attempts>);
 
 impl WrongPins {
+    /// Whether the number in a failed sign-in stands in for an unknown one.
+    pub fn is_placeholder(employee: &EmployeeId) -> bool {
+        employee.0.starts_with(PLACEHOLDER_PREFIX)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -65,11 +78,8 @@ impl WrongPins {
     }
 
     pub(crate) fn add(&mut self, employee: &EmployeeId, at: LocalTime) {
-        if self.0.len() >= NUMBERS_MAX && !self.0.contains_key(employee) {
-            let oldest = self.0.iter().min_by_key(|(_, tried)| tried.last);
-            let oldest = oldest.map(|(number, _)| number.clone());
-            oldest.and_then(|number| self.0.remove(&number));
-        }
+        self.0
+            .retain(|_, tried| at.unix_ms.saturating_sub(tried.last.unix_ms) < KEPT_MS);
         let tried = self
             .0
             .entry(employee.clone())

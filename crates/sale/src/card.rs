@@ -22,7 +22,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, bounded, parse_amount};
-use crate::lines::holds_card_number;
 use crate::people::{Who, reasoned};
 use crate::refunds::Way;
 use crate::tender::{Paying, least, tendered_by};
@@ -151,7 +150,7 @@ impl CardApproval {
     /// Removes anything that looks like a card number, and shortens long texts.
     pub(crate) fn cleaned(mut self) -> CardApproval {
         let clean = |text: &mut Option<String>| {
-            *text = text.take().filter(|t| !holds_card_number(t));
+            *text = text.take().filter(|t| !catalog::code_holds_card_data(t));
             *text = text.take().map(|t| bounded(&t));
         };
         clean(&mut self.brand);
@@ -166,7 +165,7 @@ impl CardApproval {
         });
         for slip in [&mut self.slip, &mut self.customer_slip] {
             slip.truncate(SLIP_LINES_MAX);
-            slip.retain(|line| !holds_card_number(line));
+            slip.retain(|line| !catalog::code_holds_card_data(line));
             for line in slip {
                 *line = line.chars().take(SLIP_CHARS_MAX).collect();
             }
@@ -183,7 +182,7 @@ const APART: char = '~';
 /// The stored form of a transaction id: one that happens to look like a card number is stored in two parts.
 fn apart(id: &str) -> String {
     let id = bounded(id);
-    match holds_card_number(&id) && id.is_ascii() {
+    match catalog::code_holds_card_data(&id) && id.is_ascii() {
         true => format!("{}{APART}{}", &id[..id.len() / 2], &id[id.len() / 2..]),
         false => id,
     }
@@ -565,7 +564,7 @@ fn other_brand(
 }
 
 pub(crate) fn worded(reason: &str) -> String {
-    match holds_card_number(reason) {
+    match catalog::code_holds_card_data(reason) {
         true => "the terminal's words cannot be kept".to_owned(),
         false => bounded(reason),
     }

@@ -9,10 +9,31 @@ use serde::{Deserialize, Serialize};
 
 use crate::{BusinessDay, DocumentKind, PayWith, StockWork};
 
-/// A PIN to be checked. Never shown, logged or journalled.
+/// A PIN, or the code of a badge, with which the employee number may be empty. Never shown, logged or journalled.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct Pin(pub String);
+
+impl Pin {
+    /// A badge has only digits, which scanners type correctly in most keyboard layouts.
+    const BADGE_PREFIX: &str = "99";
+    const BADGE_RANDOM_DIGITS: usize = 20;
+
+    /// The code of a new badge.
+    pub fn badge(random: u64) -> Pin {
+        Pin(format!(
+            "{}{random:01$}",
+            Pin::BADGE_PREFIX,
+            Pin::BADGE_RANDOM_DIGITS
+        ))
+    }
+
+    pub fn is_badge(&self) -> bool {
+        self.0.strip_prefix(Pin::BADGE_PREFIX).is_some_and(|rest| {
+            rest.len() == Pin::BADGE_RANDOM_DIGITS && rest.bytes().all(|b| b.is_ascii_digit())
+        })
+    }
+}
 
 impl fmt::Debug for Pin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

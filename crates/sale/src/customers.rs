@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{Customer, CustomerField, CustomerId, ItemCode, Permission};
 
 use crate::decide::{Decision, bounded, selling, with_cart};
-use crate::lines::holds_card_number;
 use crate::people::{Who, reasoned};
 use crate::{
     CartId, Command, Context, CustomerSnapshot, Event, Line, Reason, Refusal, Register, Returner,
@@ -255,7 +254,7 @@ fn say_one(customer: &mut Customer, field: CustomerField, text: &str) -> Result<
         field,
         reason: Box::new(reason),
     };
-    if holds_card_number(text) {
+    if catalog::code_holds_card_data(text) {
         return Err(bad(Reason::LooksLikeCard));
     }
     let set = customer.set(field, text);
@@ -266,7 +265,7 @@ fn say_one(customer: &mut Customer, field: CustomerField, text: &str) -> Result<
 fn sound_number(text: &str) -> Result<String, Refusal> {
     let text = text.trim();
     match ItemCode::parse_internal(text) {
-        Ok(_) if !holds_card_number(text) => Ok(bounded(text)),
+        Ok(_) if !catalog::code_holds_card_data(text) => Ok(bounded(text)),
         _ => Err(Refusal::BadNumber),
     }
 }

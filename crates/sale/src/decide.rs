@@ -36,6 +36,8 @@ pub struct Context<'a> {
     pub rights: &'a dyn Rights,
     /// The name of this lane's card terminal, if it has one.
     pub terminal: Option<&'a str>,
+    /// Hashes a text with a key that only this process knows, so nobody else can predict the result.
+    pub keyed_hash: &'a dyn Fn(&str) -> u64,
     /// Proves a PIN against an employee's hash.
     pub pin_matches: &'a dyn Fn(&Employee, &Pin) -> bool,
 }
@@ -55,7 +57,22 @@ pub fn decide(
     command: &Command,
     ctx: &Context<'_>,
 ) -> Result<Vec<Event>, Undecided> {
-    settled(decide_at_work(register, command, ctx), ctx)
+    let decision = decide_at_work(register, command, ctx);
+    settled(without_card_data(command, decision), ctx)
+}
+
+/// The gate that all free text passes. Another refusal stands, unless it would repeat the card data.
+pub(crate) fn without_card_data<T>(
+    input: &impl serde::Serialize,
+    decision: Result<T, Refusal>,
+) -> Result<T, Refusal> {
+    if !catalog::any_card_data(input) {
+        return decision;
+    }
+    match decision {
+        Err(refusal) if !catalog::any_card_data(&refusal) => Err(refusal),
+        _ => Err(Refusal::CardData),
+    }
 }
 
 fn decide_at_work(register: &Register, command: &Command, ctx: &Context<'_>) -> Decision {
@@ -321,15 +338,15 @@ pub fn events_of_refusal(
     register: &Register,
     command: &Command,
     refusal: &Refusal,
-    now: LocalTime,
+    ctx: &Context<'_>,
 ) -> Vec<Event> {
     match command {
         // The person who is signed in has left the store, see `people::at_work`.
         _ if *refusal == Refusal::NotSignedIn && register.cashier.is_some() => {
-            vec![Event::SignedOut { at: now }]
+            vec![Event::SignedOut { at: ctx.now }]
         }
         Command::SignIn { employee, .. } | Command::Approved { employee, .. } => {
-            events_of_wrong_pin(employee, refusal, now)
+            events_of_wrong_pin(employee, refusal, ctx)
         }
         _ => Vec::new(),
     }
@@ -339,12 +356,12 @@ pub fn events_of_refusal(
 pub fn events_of_wrong_pin(
     employee: &catalog::EmployeeId,
     refusal: &Refusal,
-    now: LocalTime,
+    ctx: &Context<'_>,
 ) -> Vec<Event> {
     match refusal {
         Refusal::WrongPin => vec![Event::SignInFailed {
-            employee: catalog::EmployeeId(bounded(&employee.0)),
-            at: now,
+            employee: people::counted_as(employee, ctx),
+            at: ctx.now,
         }],
         _ => Vec::new(),
     }

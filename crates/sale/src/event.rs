@@ -262,7 +262,7 @@ pub enum Event {
         role: Role,
         at: LocalTime,
     },
-    /// A wrong PIN was entered for this number. The PIN is not kept.
+    /// A wrong PIN was entered for this number. The PIN is not kept, and neither is an unknown number.
     SignInFailed {
         employee: EmployeeId,
         at: LocalTime,

@@ -82,7 +82,7 @@ pub use price::{
 pub use price_check::{PriceCheck, price_check};
 pub use promotions::{GivenBefore, Hint, Lacks, PromotionVerdict};
 pub use receipt::{Receipt, ReceiptDetail};
-pub use receipt_code::ReceiptCode;
+pub use receipt_code::{ReceiptCode, credit_note_label};
 pub use refunds::{PaidWith, Refund};
 pub use refusal::{Reason, Refusal};
 pub use register::{Cart, CartPhase, Cashier, Drawer, Register, evolve};

@@ -179,7 +179,7 @@ fn note(register: &Register, line: Option<u32>, text: &str) -> Decision {
     if text.is_empty() {
         return Err(Refusal::note(Reason::NoteEmpty));
     }
-    if holds_card_number(&text) {
+    if catalog::code_holds_card_data(&text) {
         return Err(Refusal::note(Reason::CardNumber));
     }
     Ok(vec![Event::Noted {
@@ -187,61 +187,4 @@ fn note(register: &Register, line: Option<u32>, text: &str) -> Decision {
         line,
         text: bounded(&text),
     }])
-}
-
-/// Whether a text contains something that looks like a payment card number: 15 to 19 digits, with spaces or
-/// hyphens between them or not, that begin as card numbers do and fit the Luhn formula. Source: ISO/IEC 7812-1.
-pub(crate) fn holds_card_number(text: &str) -> bool {
-    let mut run: Vec<u32> = Vec::new();
-    for c in text.chars().chain(['.']) {
-        match c.to_digit(10) {
-            Some(digit) => run.push(digit),
-            None if matches!(c, ' ' | '-') => {}
-            None => {
-                if is_card_number(&run) {
-                    return true;
-                }
-                run.clear();
-            }
-        }
-    }
-    false
-}
-
-fn is_card_number(digits: &[u32]) -> bool {
-    let sum: u32 = (0..)
-        .zip(digits.iter().rev())
-        .map(|(place, digit)| match place % 2 {
-            0 => *digit,
-            _ => digit * 2 / 10 + digit * 2 % 10,
-        })
-        .sum();
-    // Fifteen digits that begin with 35 are the serial number of a phone, not a card.
-    let begins = match digits {
-        [3, 5, ..] => digits.len() > 15,
-        [first, ..] => (3..=6).contains(first),
-        [] => false,
-    };
-    (15..=19).contains(&digits.len()) && begins && sum.is_multiple_of(10)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn card_numbers_are_noticed() {
-        let check = |text: &str, expected: bool| {
-            assert_eq!(holds_card_number(text), expected, "{text}");
-        };
-        check("call 555-0141", false);
-        check("4111 1111 1111 1111", true);
-        check("card 4111-1111-1111-1111 exp 12/30", true);
-        check("378282246310005", true);
-        check("356938035643809", false);
-        check("3530111333300000", true);
-        check("4111 1111 1111 1112", false);
-        check("order 9780306406157", false);
-        check("1111 1111 1111 1117", false);
-    }
 }

@@ -1,6 +1,6 @@
 //! Authorization: roles, approvals, reasons.
 
-use catalog::{EmployeeId, Permission, Role, RoleLimits};
+use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -115,25 +115,54 @@ pub fn prove(
     }
 }
 
-/// The employee with this number and PIN.
+/// The employee with this number and PIN, or with this badge. Every command proves people here.
 pub(crate) fn proved(
     register: &Register,
     employee: &EmployeeId,
     pin: &Pin,
     ctx: &Context<'_>,
 ) -> Result<Approver, Refusal> {
-    let seconds = register.wrong_pins.wait_s(employee, ctx.now);
-    if seconds > 0 {
-        return Err(Refusal::TooManyWrongPins { seconds });
-    }
-    let found = ctx.reference.employee(employee);
-    let found = found.filter(|found| !found.left && (ctx.pin_matches)(found, pin));
-    let found = found.ok_or(Refusal::WrongPin)?;
+    let found = if pin.is_badge() {
+        // A badge cannot be guessed, so it also works while its holder's PIN has to wait.
+        let holder = ctx.reference.badge_holder(&pin.0);
+        holder.filter(|holder| employee.0.is_empty() || holder.id == *employee)
+    } else {
+        let seconds = register
+            .wrong_pins
+            .wait_s(&counted_as(employee, ctx), ctx.now);
+        if seconds > 0 {
+            return Err(Refusal::TooManyWrongPins { seconds });
+        }
+        let known = ctx.reference.employee(employee);
+        // An unknown number takes as long to check as a known one.
+        let matches = (ctx.pin_matches)(known.as_ref().unwrap_or(&nobody()), pin);
+        known.filter(|_| matches)
+    };
+    let found = found.filter(|found| !found.left).ok_or(Refusal::WrongPin)?;
     Ok(Approver {
         employee: found.id,
         name: found.name,
         role: found.role,
     })
+}
+
+fn nobody() -> Employee {
+    Employee {
+        id: "".into(),
+        name: String::new(),
+        role: Role::Cashier,
+        pin_hash: String::new(),
+        left: true,
+    }
+}
+
+/// The number under which wrong PINs are journalled. An unknown one may be a PIN or a swiped card, and is
+/// not kept.
+pub(crate) fn counted_as(employee: &EmployeeId, ctx: &Context<'_>) -> EmployeeId {
+    match ctx.reference.employee(employee) {
+        Some(known) => known.id,
+        None => crate::attempts::placeholder((ctx.keyed_hash)(&format!("employee {employee}"))),
+    }
 }
 
 /// Decides on a command with an approval, and records the approval before it.

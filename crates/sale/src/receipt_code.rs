@@ -4,11 +4,12 @@
 //! belongs to this store. A link that ends in such a code, such as the QR code of a receipt, is read like the
 //! code.
 //!
-//! The number of a credit note is a `C` and the number of its receipt, with the same mark in its barcode. The
+//! The number of a credit note is a `C`, the number of its receipt and 40 secret bits, `C1-000042-9XW2M4TB`,
+//! followed by the same mark in its barcode. The
 //! code of a gift receipt is a `G` and the code of its receipt, and it works wherever that receipt is asked
 //! for.
 
-use crate::{Context, Receipt, Refusal, SoldReceipt, StoreId};
+use crate::{Cart, Context, Receipt, Refusal, SoldReceipt, StoreId, Tender};
 
 /// Crockford's base 32: no letter looks like a digit.
 const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -18,9 +19,32 @@ const CREDIT_NOTE: char = 'C';
 /// The first letter of a gift receipt's code.
 const GIFT: char = 'G';
 
-/// The number of the credit note that a receipt makes.
-pub(crate) fn credit_note_of(receipt_id: &str) -> String {
-    format!("{CREDIT_NOTE}{receipt_id}")
+/// Letters of five bits each in the secret of a credit note.
+const SECRET_CHARS: usize = 8;
+
+/// The number of the credit note that a receipt issues.
+pub(crate) fn credit_note_of(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> String {
+    // A receipt issues one note, even if the lane restarts between two refunds.
+    let issued = cart.tenders.iter().find_map(|tender| match tender {
+        Tender::StoreCredit { number, amount } if amount.is_negative() => Some(number.clone()),
+        _ => None,
+    });
+    issued.unwrap_or_else(|| {
+        let hash = (ctx.keyed_hash)(&format!("credit note {receipt_id} {}", cart.id.number));
+        let secret = hash
+            .to_be_bytes()
+            .map(|byte| char::from(LETTERS[usize::from(byte % 32)]));
+        format!("{CREDIT_NOTE}{receipt_id}-{}", String::from_iter(secret))
+    })
+}
+
+/// The number or barcode of a credit note without its secret, as other papers may show it.
+pub fn credit_note_label(number: &str) -> String {
+    let mut parts: Vec<&str> = number.split('-').collect();
+    if parts.get(2).is_some_and(|part| part.len() == SECRET_CHARS) {
+        parts.remove(2);
+    }
+    parts.join("-")
 }
 
 impl StoreId {
@@ -94,7 +118,7 @@ impl<'a> ReceiptCode<'a> {
         text.starts_with([GIFT, GIFT.to_ascii_lowercase()]) && ReceiptCode::parse(text).is_some()
     }
 
-    /// The receipt that issued a credit note, by the note's number or barcode.
+    /// The receipt that issued a credit note, by its [`credit_note_label`].
     pub fn of_credit_note(text: &'a str) -> Option<ReceiptCode<'a>> {
         ReceiptCode::parse(text.trim().strip_prefix(CREDIT_NOTE)?)
     }

@@ -25,6 +25,8 @@ worded! {
         AlreadySignedIn { name: String },
         WrongPin,
         TooManyWrongPins { seconds: u32 },
+        TooManyWrongNumbers { seconds: u32 },
+        CardData,
         SaleOpen,
         NoSale,
         Paying { paid: Money, due: Money },

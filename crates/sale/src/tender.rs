@@ -13,7 +13,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, parse_amount};
-use crate::lines::holds_card_number;
 use crate::people::Who;
 use crate::price::price_with;
 use crate::receipt_code::credit_note_of;
@@ -519,7 +518,7 @@ fn give_back(
             None => accounts::put_on(&paying.cart, -amount, ctx)?,
         },
         _ => Tender::StoreCredit {
-            number: credit_note_of(&receipt_id(register, ctx)),
+            number: credit_note_of(&receipt_id(register, ctx), &paying.cart, ctx),
             amount: -amount,
         },
     };
@@ -551,7 +550,7 @@ pub(crate) fn number_of(text: &str) -> Result<String, Refusal> {
     let text = text.trim();
     let sound = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/');
     let fits = (1..=NUMBER_CHARS_MAX).contains(&text.chars().count());
-    match fits && text.chars().all(sound) && !holds_card_number(text) {
+    match fits && text.chars().all(sound) && !catalog::code_holds_card_data(text) {
         true => Ok(text.to_owned()),
         false => Err(Refusal::BadNumber),
     }

@@ -11,7 +11,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, bounded, paying, with_cart};
-use crate::lines::holds_card_number;
 use crate::people::{Who, reasoned};
 use crate::price_check::alone;
 use crate::returns::given_back;
@@ -153,7 +152,7 @@ fn returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Ref
     if text.chars().count() > DOCUMENT_CHARS_MAX {
         return Err(Refusal::note(Reason::DocumentTooLong(DOCUMENT_CHARS_MAX)));
     }
-    if holds_card_number(&text) {
+    if catalog::code_holds_card_data(&text) {
         return Err(Refusal::note(Reason::CardNumber));
     }
     Ok(Returner::Document {

@@ -7,7 +7,7 @@
 
 use money::Money;
 
-use crate::receipt_code::credit_note_of;
+use crate::receipt_code::credit_note_label;
 use crate::tender::{least, number_of};
 use crate::{Cart, Context, HandedCoupon, Receipt, ReceiptCode, Refusal, Tender};
 
@@ -70,10 +70,12 @@ pub(crate) fn spend_voucher(
 /// store's books.
 fn credit_note(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
     let number = number_of(text)?;
-    let Some(made_by) = ReceiptCode::of_credit_note(&number) else {
+    let code = number.to_ascii_uppercase();
+    let label = credit_note_label(&code);
+    let Some(made_by) = ReceiptCode::of_credit_note(&label) else {
         return Ok(number);
     };
-    let note = credit_note_of(made_by.id);
+    let note = code[..code.len() - made_by.mark.map_or(0, |mark| mark.len() + 1)].to_owned();
     let Some(receipt) = made_by.elsewhere(ctx.store) else {
         return Ok(note);
     };
@@ -83,7 +85,7 @@ fn credit_note(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
     let told = told.map(|sold| sold.receipt.store_name);
     let mark = || made_by.mark.unwrap_or_default().to_ascii_uppercase();
     Err(Refusal::OtherStoreCredit {
-        number: note,
+        number: credit_note_label(&note),
         store: told.filter(|name| !name.is_empty()).unwrap_or_else(mark),
     })
 }

@@ -5,9 +5,9 @@
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
 use futures::future::BoxFuture;
 use providers::{Disk, DiskError, SqliteLocation, WorkerEnd};
@@ -21,6 +21,7 @@ const SET_ASIDE_MAX: u32 = 10_000;
 pub struct FileDisk {
     folder: PathBuf,
     lock: Arc<File>,
+    restricted: Once,
 }
 
 impl FileDisk {
@@ -52,6 +53,7 @@ impl FileDisk {
             Ok(()) => Ok(FileDisk {
                 folder,
                 lock: Arc::new(lock),
+                restricted: Once::new(),
             }),
             Err(TryLockError::WouldBlock) => Err(failed("use the folder")(io::Error::new(
                 io::ErrorKind::ResourceBusy,
@@ -79,14 +81,44 @@ impl FileDisk {
         }
     }
 
+    /// Closes the folder, its files and its logs to other users. This waits until the folder is used for data, so
+    /// that naming the wrong one by mistake changes nothing.
+    fn restrict(&self) {
+        self.restricted.call_once(|| {
+            let folders = [self.folder.clone(), self.path("logs")];
+            let entries = folders.iter().flat_map(fs::read_dir).flatten().flatten();
+            // With a dot, so that a link to the folder is followed. Links inside it are not.
+            for path in entries
+                .map(|entry| entry.path())
+                .chain([self.folder.join(".")])
+            {
+                if let Err(error) = make_private(&path) {
+                    tracing::warn!(%error, "other users may be able to read {}", path.display());
+                }
+            }
+        });
+    }
+
     /// Makes renames and new names in the folder survive a power cut.
     fn sync_folder(&self) -> io::Result<()> {
         File::open(&self.folder)?.sync_all()
     }
 }
 
+fn make_private(path: &Path) -> io::Result<()> {
+    let metadata = fs::symlink_metadata(path)?;
+    if metadata.is_symlink() {
+        return Ok(());
+    }
+    fs::set_permissions(
+        path,
+        fs::Permissions::from_mode(metadata.permissions().mode() & 0o700),
+    )
+}
+
 impl Disk for FileDisk {
     fn sqlite(&self, file: &str) -> SqliteLocation {
+        self.restrict();
         SqliteLocation {
             path: self.path(file),
             vfs: None,
@@ -102,6 +134,7 @@ impl Disk for FileDisk {
     }
 
     fn write(&self, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
+        self.restrict();
         let failed = self.failed("write", file);
         let temporary = self.path(&format!("{file}.new"));
         let mut new = OpenOptions::new()
@@ -182,7 +215,6 @@ mod tests {
 
     #[test]
     fn a_small_file_is_replaced_whole_and_readable_by_its_owner_only() {
-        use std::os::unix::fs::PermissionsExt;
         let folder = tempfile::tempdir().unwrap();
         let disk = FileDisk::new(folder.path().join("lane")).unwrap();
         assert_eq!(disk.read("key").unwrap(), None);

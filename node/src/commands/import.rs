@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use clap::Args;
 use devices::Picture;
-use lane_http::LaneClient;
 use serde_json::Value;
 
 use crate::report::{Exit, Report};
@@ -26,6 +25,8 @@ pub struct ImportArgs {
     /// file's header or name].
     #[arg(long)]
     pub kind: Option<String>,
+    #[command(flatten)]
+    pub author: super::access::AuthorArgs,
 }
 
 pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
@@ -33,9 +34,9 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     let kind = args.kind.clone().or_else(|| kind_by_name(&args.file));
     let mut meter = Meter::default();
     let report = super::runtime()?.block_on(async {
-        let client = LaneClient::of_folder(&args.dir)?;
+        let client = args.author.client(&args.dir).await?;
         let mut progress = |done| meter.show(done);
-        client.import(kind.as_deref(), bytes, &mut progress).await
+        anyhow::Ok(client.import(kind.as_deref(), bytes, &mut progress).await?)
     });
     meter.clear();
     let report = report?;

@@ -2,14 +2,14 @@
 
 use std::path::Path;
 
-use lane_http::LaneClient;
 use serde_json::json;
 
+use super::access::{AuthorArgs, explained};
 use crate::report::Report;
 
-pub fn run(dir: &Path) -> anyhow::Result<Report> {
-    let invitation =
-        super::runtime()?.block_on(async { LaneClient::of_folder(dir)?.invite().await })?;
+pub fn run(dir: &Path, author: &AuthorArgs) -> anyhow::Result<Report> {
+    let invitation = super::runtime()?
+        .block_on(async { author.client(dir).await?.invite().await.map_err(explained) })?;
     let address = invitation.addresses.first().cloned().unwrap_or_default();
     let text = format!(
         "Code for one lane, good for {} minutes:\n\n    {}\n\nOn the new lane: lanemesh join DIR --code {}\nWhere multicast is blocked, add: --peer {address}",

@@ -1,5 +1,6 @@
 //! One module per command of `lanemesh`.
 
+pub mod access;
 pub mod bench;
 pub mod demo;
 pub mod employee;

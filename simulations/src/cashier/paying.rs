@@ -254,6 +254,7 @@ impl SimCashier {
                 PayWith::Voucher { .. },
                 Refusal::VoucherUsed { .. } | Refusal::VoucherTwice { .. },
             )
+            | (_, Refusal::TooManyWrongNumbers { .. })
             | (PayWith::GiftCard { .. }, Refusal::GiftCardCutOff)
             | (PayWith::StoreCredit { .. }, Refusal::CreditCutOff) => true,
             (

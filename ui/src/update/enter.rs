@@ -20,6 +20,9 @@ pub(super) fn submit(model: &mut Model) {
     if let Some(down) = &mut model.lane_down {
         down.retry_at_ms = 0;
     }
+    if Pin(model.entry.text().trim().to_owned()).is_badge() {
+        return badge(model);
+    }
     match model.place() {
         Situation::Starting => {}
         Situation::SignIn => sign_in(model),
@@ -43,6 +46,32 @@ pub(super) fn submit(model: &mut Model) {
         }
         Situation::Sale | Situation::Change => item(model),
     }
+}
+
+/// A badge stands for a number and a PIN. Anywhere else it is dropped, so that its code is never stored.
+fn badge(model: &mut Model) {
+    if model.place() == Situation::Locked {
+        return unlock(model);
+    }
+    let pin = Pin(model.entry.take().trim().to_owned());
+    if model.place() == Situation::SignIn {
+        model.signing_in = None;
+        let employee = "".into();
+        return send(model, Command::SignIn { employee, pin });
+    }
+    if let Some(Panel::Form(form)) = model.panels.last_mut() {
+        let reasons = match &form.purpose {
+            Purpose::Approval { command } => Some(usize::from(!has_reason(command))),
+            Purpose::Vouch { .. } => Some(0),
+            _ => None,
+        };
+        if let Some(reasons) = reasons.filter(|count| *count <= form.values.len()) {
+            form.values.truncate(reasons);
+            form.values.push(String::new());
+            return fill_in(model, pin.0);
+        }
+    }
+    tell(model, "told-no-badge", &[], "");
 }
 
 fn sign_in(model: &mut Model) {

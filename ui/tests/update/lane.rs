@@ -26,6 +26,20 @@ fn a_pin_is_in_no_debug_output() {
 }
 
 #[test]
+fn a_badge_signs_in_unlocks_and_approves() {
+    let [cashier, supervisor] = [101, 201].map(|number| sale::Pin::badge(number).0);
+    let mut bench = Bench::new();
+    bench.run(&format!(
+        "{cashier} <Enter> {{10001}} <Enter> !Lock {supervisor} <Enter>"
+    ));
+    assert!(bench.model.locked);
+    bench.run(&format!(
+        "{cashier} <Enter> 2 <F6> 1 <Enter> {supervisor} <Enter>"
+    ));
+    assert!(bench.told().contains("due 2.05"), "{}", bench.told());
+}
+
+#[test]
 fn a_burst_arrives_in_order_and_complete() {
     let items = ["10001", "10002", "10003", "10004", "10012", "10014"];
     let burst: Vec<String> = (0..60).map(|i| items[i % items.len()].to_owned()).collect();

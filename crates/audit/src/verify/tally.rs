@@ -24,6 +24,7 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         Fact::Register { event, .. } => Some(event),
         Fact::LaneStarted { .. }
         | Fact::LaneClosed
+        | Fact::Audit { .. }
         | Fact::SellingResumed { .. }
         | Fact::CarriedOver { .. } => None,
     })

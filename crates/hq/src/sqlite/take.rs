@@ -329,6 +329,7 @@ pub fn event(entry: &Entry) -> Result<Option<Event>, String> {
         Fact::Register { event, .. } => Some(event),
         Fact::LaneStarted { .. }
         | Fact::LaneClosed
+        | Fact::Audit { .. }
         | Fact::SellingResumed { .. }
         | Fact::CarriedOver { .. } => None,
     })

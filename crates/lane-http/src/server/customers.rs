@@ -1,4 +1,4 @@
-//! The part of the local API about customers.
+//! The part of the local API about customers. It needs someone signed in, and the journal says who looked.
 
 use api::{CustomerFound, CustomerKnown, PurchaseSummary};
 use axum::Json;
@@ -8,7 +8,7 @@ use i18n::missing;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Failure, Route, Shared, not_found, unavailable};
+use super::{Failure, Route, Shared, failure, not_found, unavailable};
 
 /// The most receipts of one answer.
 const RECEIPTS_MAX: usize = 100;
@@ -46,15 +46,23 @@ async fn search(
     State(local): Shared,
     Query(query): Query<CustomerQuery>,
 ) -> Result<Json<Vec<CustomerFound>>, Failure> {
-    let found = local.lane.customers(&query.search).await;
-    let found = found.map_err(unavailable)?.into_iter();
-    Ok(Json(found.map(CustomerFound::from).collect()))
+    local
+        .lane
+        .find_customers(&query.search)
+        .await
+        .map(Json)
+        .map_err(failure)
 }
 
 async fn customer(
     State(local): Shared,
     Path(number): Path<CustomerId>,
 ) -> Result<Json<CustomerKnown>, Failure> {
+    local
+        .lane
+        .viewing(vec![number.clone()])
+        .await
+        .map_err(failure)?;
     match local.lane.customer(&number).map_err(unavailable)? {
         Some(known) => Ok(Json(known)),
         None => Err(not_found(&local, missing::CUSTOMER)),
@@ -74,6 +82,11 @@ async fn receipts(
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
 ) -> Result<Json<Vec<PurchaseSummary>>, Failure> {
+    local
+        .lane
+        .viewing(vec![number.clone()])
+        .await
+        .map_err(failure)?;
     let limit = query.limit.unwrap_or(RECEIPTS_MAX).clamp(1, RECEIPTS_MAX);
     let page = local.lane.query(|queries| {
         queries

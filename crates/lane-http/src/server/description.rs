@@ -66,7 +66,13 @@ impl Operation<'_> {
         self.body = Some(json!({ "required": true, "content": content }));
     }
 
-    fn parameter(&mut self, place: &str, name: &str, is_needed: bool, mut schema: Value) {
+    pub(super) fn parameter(
+        &mut self,
+        place: &str,
+        name: &str,
+        is_needed: bool,
+        mut schema: Value,
+    ) {
         let about = schema["description"].take();
         // What may be left out of an address is never null there.
         for kinds in ["type", "anyOf"] {

@@ -69,7 +69,11 @@ async fn gift_card(
     State(local): Shared,
     Path(number): Path<String>,
 ) -> Result<Json<GiftCard>, Failure> {
-    match local.lane.gift_card(&number).map_err(unavailable)? {
+    match local
+        .lane
+        .gift_card_balance(&number)
+        .map_err(super::failure)?
+    {
         Some(holds) => Ok(Json(GiftCard { number, holds })),
         None => {
             let refusal = Refusal::UnknownGiftCard { number };

@@ -26,6 +26,7 @@ const PUBLICATION_LIMIT: Duration = Duration::from_secs(5);
 
 /// The store as this lane has applied it.
 pub struct CommittedHere {
+    pub register: crate::register::RegisterHandle,
     pub state: StateReader,
     pub proposer: Proposer,
 }
@@ -147,7 +148,16 @@ impl Published for CommittedHere {
             records,
             left_out,
         };
-        self.propose(&command, PUBLICATION_LIMIT).await
+        let changes = self.read(|store| crate::audit_trail::of_proposal(&command, store))?;
+        self.propose(&command, PUBLICATION_LIMIT).await?;
+        // Journalled afterwards, because taking is retried until it works. Head office has its own record.
+        if let Some((by, changes)) = changes.filter(|(_, changes)| !changes.is_empty()) {
+            let action = ledger::AuditAction::Changed(changes);
+            if let Err(error) = self.register.audit(&by, action).await {
+                tracing::warn!(error, "a publication's changes were not journalled");
+            }
+        }
+        Ok(())
     }
 }
 

@@ -11,6 +11,9 @@ use promotions::{CompiledBook, PromotionFile};
 
 /// Why this release cannot use a record, for a person.
 pub fn unusable(record: &Record, currency: Currency) -> Option<String> {
+    if let Some(reason) = card_data(record) {
+        return Some(reason);
+    }
     match record {
         Record::Promotions(text) => {
             let checked =
@@ -31,6 +34,27 @@ pub fn unusable(record: &Record, currency: Currency) -> Option<String> {
         }
         _ => None,
     }
+}
+
+/// Why a record that holds payment card data is refused, without repeating that data.
+pub fn card_data(record: &Record) -> Option<String> {
+    if !catalog::any_card_data(record) {
+        return None;
+    }
+    let place = match record {
+        Record::Item(item) => format!("item {}", item.id),
+        Record::Customer(customer) => format!("customer {}", customer.id),
+        Record::Employee(employee) => format!("employee {}", employee.id),
+        _ => "the file".to_owned(),
+    };
+    let place = if catalog::holds_card_data(&place) {
+        "the file"
+    } else {
+        &place
+    };
+    Some(format!(
+        "Something in {place} looks like a payment card number, which is never stored. Remove it and try again."
+    ))
 }
 
 /// The longest logo, as it stands in settings: more than any picture that fits paper takes.

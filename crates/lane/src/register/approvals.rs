@@ -289,7 +289,12 @@ impl Lane {
             least,
         };
         self.shared.register.decided(proof).await?;
-        let found = self.read(|tables| Ok(StoreView::new(tables).employee(employee)));
+        let found = self.read(|tables| {
+            let store = StoreView::new(tables);
+            Ok(store
+                .badge_holder(&pin.0)
+                .or_else(|| store.employee(employee)))
+        });
         let found = found.map_err(|error| Problem::Unavailable {
             message: error.to_string(),
         })?;

@@ -7,7 +7,7 @@ use sale::Pin;
 use crate::register::PinCheck;
 
 /// Who decides in a store that has no manager.
-const NOBODY: &str = "no manager";
+pub const NOBODY: &str = "no manager";
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoAuthority {

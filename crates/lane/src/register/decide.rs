@@ -95,6 +95,7 @@ impl Task {
             lookups: Some(lookups),
             rights: &rights,
             terminal: parts.terminal.as_deref(),
+            keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
         };
         let decision = input.decide(register, &context);
@@ -105,7 +106,7 @@ impl Task {
                 Decision::Made(events, None)
             }
             Err(Undecided::Refused(refusal)) => {
-                let events = input.events_of_refusal(register, &refusal, *now);
+                let events = input.events_of_refusal(register, &refusal, &context);
                 Decision::Made(events, Some(Problem::refused(refusal, settings.language)))
             }
             Err(Undecided::Needs(needs)) => Decision::Needs(needs),
@@ -136,6 +137,11 @@ impl Task {
             newest_total,
         }))
     }
+}
+
+fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {
+    let hash = blake3::keyed_hash(key, text.as_bytes());
+    u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
 /// Says where the journal stood when a signing device began.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::{Answer, CommandRequest, Problem};
-use ledger::{Entry, Seq};
+use ledger::{AuditAction, Entry, Fact, Seq};
 use money::Money;
 use promotions::Hint;
 use sale::{
@@ -62,8 +62,8 @@ pub(super) enum Reply {
 }
 
 pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
-/// Entries to be carried over, and whether they are durable.
-pub(super) type Carry = (Vec<Entry>, oneshot::Sender<Result<(), StorageError>>);
+/// Facts from outside the register, and the number of the last one once they are durable.
+pub(super) type Carry = (Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>);
 
 /// The way to the register. Clones share it; it closes with the last one.
 #[derive(Clone)]
@@ -125,8 +125,48 @@ impl RegisterHandle {
     /// Writes entries of another journal into this lane's, see [`ledger::Fact::CarriedOver`]; returns once
     /// they are durable. `None` if the lane closes before.
     pub async fn carry_over(&self, entries: Vec<Entry>) -> Option<Result<(), StorageError>> {
+        let facts = entries.into_iter().map(|entry| Fact::CarriedOver { entry });
+        Some(self.write(facts.collect()).await?.map(drop))
+    }
+
+    /// Adds to the audit trail; returns the last entry once it is durable, or why it is not.
+    pub async fn audit(&self, by: &str, action: AuditAction) -> Result<Seq, String> {
+        /// So many of the longest changes fit in one entry.
+        const CHANGES_PER_ENTRY: usize = 125;
+        let actions = match action {
+            AuditAction::Changed(all) => all
+                .chunks(CHANGES_PER_ENTRY)
+                .map(|part| AuditAction::Changed(part.to_vec()))
+                .collect(),
+            other => vec![other],
+        };
+        let facts = actions
+            .into_iter()
+            .map(|action| Fact::Audit {
+                by: by.to_owned(),
+                action,
+            })
+            .collect();
+        let mut state = self.state.clone();
+        let stopped = async move {
+            state
+                .wait_for(|now| now.stopped.is_some())
+                .await
+                .ok()?
+                .stopped
+                .clone()
+        };
+        let written = tokio::select! {
+            biased;
+            reason = stopped => reason.map(Err),
+            written = self.write(facts) => written.map(|done| done.map_err(|error| error.to_string())),
+        };
+        written.unwrap_or_else(|| Err("This lane is closing.".to_owned()))
+    }
+
+    async fn write(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
         let (reply, written) = oneshot::channel();
-        self.carries.send((entries, reply)).await.ok()?;
+        self.carries.send((facts, reply)).await.ok()?;
         written.await.ok()
     }
 

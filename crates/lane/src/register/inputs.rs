@@ -5,8 +5,8 @@ use std::sync::Arc;
 use api::CommandRequest;
 use catalog::{EmployeeId, Role};
 use sale::{
-    ApprovalAsked, ApprovalOpen, Approver, CardAnswer, CardStored, Context, Event, LocalTime, Pin,
-    Refusal, Register, Signing, Undecided, card_answered, card_charged, decide, events_of_refusal,
+    ApprovalAsked, ApprovalOpen, Approver, CardAnswer, CardStored, Context, Event, Pin, Refusal,
+    Register, Signing, Undecided, card_answered, card_charged, decide, events_of_refusal,
     events_of_wrong_pin, prove, signing, vouch,
 };
 
@@ -108,16 +108,18 @@ impl Input {
         &self,
         register: &Register,
         refusal: &Refusal,
-        now: LocalTime,
+        context: &Context<'_>,
     ) -> Vec<Event> {
         match self {
-            Input::Command(request) => events_of_refusal(register, &request.command, refusal, now),
+            Input::Command(request) => {
+                events_of_refusal(register, &request.command, refusal, context)
+            }
             Input::Prove { employee, .. }
             | Input::Vouch { employee, .. }
             | Input::Approved {
                 by: ApprovedBy::Here { employee, .. },
                 ..
-            } => events_of_wrong_pin(employee, refusal, now),
+            } => events_of_wrong_pin(employee, refusal, context),
             Input::Card { .. }
             | Input::Charged { .. }
             | Input::Signing(_)

@@ -57,6 +57,7 @@ impl Lane {
                     lookups: None,
                     rights: &rights,
                     terminal: None,
+                    keyed_hash: &|_| 0,
                     pin_matches: &|_, _| false,
                 },
             );

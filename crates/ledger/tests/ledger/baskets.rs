@@ -207,6 +207,7 @@ impl Lane {
             lookups: None,
             rights: &LocalRights,
             terminal: Some("T1"),
+            keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
         })
     }

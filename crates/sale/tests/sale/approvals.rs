@@ -110,9 +110,9 @@ fn who_approves_it_proves_it_where_they_stand() {
     assert_eq!(vouched(&price, "102", "2222"), Err(Refusal::WrongPin));
     assert_eq!(vouched(&price, "999", "1111"), Err(Refusal::WrongPin));
     let lane = Lane::new();
-    let noted = events_of_wrong_pin(&"102".into(), &Refusal::WrongPin, lane.now);
+    let noted = events_of_wrong_pin(&"102".into(), &Refusal::WrongPin, &lane.context());
     assert!(matches!(noted[..], [Event::SignInFailed { .. }]));
-    let noted = events_of_wrong_pin(&"102".into(), &Refusal::NoSale, lane.now);
+    let noted = events_of_wrong_pin(&"102".into(), &Refusal::NoSale, &lane.context());
     assert!(noted.is_empty());
 }
 
@@ -159,7 +159,7 @@ fn whatever_else_happens_withdraws_it() {
     lane.keep(events_of_wrong_pin(
         &"102".into(),
         &Refusal::WrongPin,
-        lane.now,
+        &lane.context(),
     ));
     let pin = Pin("1111".to_owned());
     let context = lane.context();

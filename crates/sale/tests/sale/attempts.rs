@@ -91,14 +91,12 @@ fn a_clock_that_was_set_back_locks_nobody_out() {
 }
 
 #[test]
-fn only_so_many_numbers_are_remembered() {
+fn invented_numbers_do_not_displace_a_counter() {
     let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
-    for number in 0..99 {
-        wait(&mut lane, 1, &format!("in x{number} 2222"));
+    for number in 0..200 {
+        wait(&mut lane, 300, &format!("in invented{number} 2222"));
     }
-    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 0, "long over");
-    for number in 0..100 {
-        wait(&mut lane, 1, &format!("in y{number} 2222"));
-    }
-    assert_eq!(lane.register.wrong_pins.wait_s(&"101".into(), lane.now), 0);
+    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 0);
+    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 9);
+    assert!(!format!("{:?}", lane.journal).contains("invented"));
 }

@@ -76,7 +76,7 @@ const COMMANDS: [&str; 90] = [
     "with cheque 7 1",
     "with account",
     "with credit -",
-    "with credit C3-000002 0.50",
+    "with credit C3-000002-00000000 0.50",
     "untender 1",
     "scan pen x 3",
     "scan coat",

@@ -631,7 +631,7 @@ impl Lane {
         let decision = self.decided(&command);
         let events = match &decision {
             Ok(events) => events.clone(),
-            Err(refusal) => events_of_refusal(&self.register, &command, refusal, self.now),
+            Err(refusal) => events_of_refusal(&self.register, &command, refusal, &self.context()),
         };
         assert!(
             decision.is_err() || !events.is_empty(),
@@ -700,6 +700,7 @@ impl Lane {
                 false => &LocalRights,
             },
             terminal: self.terminal,
+            keyed_hash: &|_| 0,
             pin_matches: &|employee, pin| employee.pin_hash == pin.0,
         }
     }

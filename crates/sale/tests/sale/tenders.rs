@@ -173,24 +173,24 @@ fn store_credit_is_made_and_spent() {
     else {
         panic!("{events:?}");
     };
-    assert_eq!(number, "C3-000002");
-    lane.all("scan yogurt / with credit C3-000002");
+    assert_eq!(number, "C3-000002-00000000");
+    lane.all("scan yogurt / with credit C3-000002-00000000");
     paid(&lane, "store-credit 1.00; change 0.00");
     lane.all("scan yogurt x 2");
     let words = lane
-        .submit("with credit C3-000002 1.51")
+        .submit("with credit C3-000002-00000000 1.51")
         .unwrap_err()
         .to_string();
     assert_eq!(words, "The credit note holds 1.50.");
-    lane.all("with credit C3-000002 1");
+    lane.all("with credit C3-000002-00000000 1");
     let words = lane
-        .submit("with credit C3-000002 0.60")
+        .submit("with credit C3-000002-00000000 0.60")
         .unwrap_err()
         .to_string();
     assert_eq!(words, "The credit note holds 0.50.");
     let words = lane.submit("with credit C3-9").unwrap_err().to_string();
     assert_eq!(words, "There is no credit note C3-9.");
-    lane.all("with credit C3-000002 0.50 / cash");
+    lane.all("with credit C3-000002-00000000 0.50 / cash");
     paid(
         &lane,
         "store-credit 1.00, store-credit 0.50, cash 0.50; change 0.00",

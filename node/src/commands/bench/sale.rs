@@ -188,6 +188,7 @@ impl<'a> Till<'a> {
             lookups: None,
             rights: &LocalRights,
             terminal: None,
+            keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
         };
         let events: Vec<Event> = decide(&self.register, command, &context)

@@ -67,6 +67,9 @@ pub struct PublishArgs {
 pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
     let stores = stores(&args.store)?;
     let (records, reports) = read(args)?;
+    if let Some(reason) = records.iter().find_map(lane::vet::card_data) {
+        anyhow::bail!(reason);
+    }
     let parts = cut(&records)?;
     let count = parts.len();
     let office = HeadOffice::new(&args.office)?;

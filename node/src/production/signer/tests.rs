@@ -106,6 +106,7 @@ async fn a_device_that_fails_stops_no_sale_and_signs_it_later() {
     });
     let lane = started(&dir, &papers, device.clone()).await;
     let client = LaneClient::of_folder(&dir).expect("the lane runs");
+    let client = client.authorized(sample::manager());
     for file in sample::FILES {
         let bytes = file.text.as_bytes().to_vec();
         let imported = client.import(Some(file.kind), bytes, &mut |_| ()).await;

@@ -1,0 +1,183 @@
+//! Recognizes payment card numbers and magnetic stripe data, so that neither is ever stored.
+//!
+//! Sources: ISO/IEC 7812-1 (numbers) and ISO/IEC 7813 (tracks). Barcodes pass, and so do gift and loyalty cards
+//! outside the ranges of the payment networks.
+
+use serde::Serialize;
+use serde_json::Value;
+
+const DIGITS_MIN: usize = 13;
+const DIGITS_MAX: usize = 19;
+/// Item numbers often have 13 or 14 digits, and cards hardly ever do.
+const CODE_DIGITS_MIN: usize = 15;
+/// Fields that hold item numbers and other codes.
+const CODE_FIELDS: [&str; 13] = [
+    "id",
+    "code",
+    "codes",
+    "chosen",
+    "item",
+    "linked",
+    "choices",
+    "customer",
+    "serial",
+    "lot",
+    "lots",
+    "phone",
+    "Promotions",
+];
+/// Fields that are never stored, or that nobody types.
+const SKIPPED_FIELDS: [&str; 3] = ["pin", "pin_hash", "receipt_logo"];
+
+/// Whether a text contains a card number or track data.
+pub fn holds_card_data(text: &str) -> bool {
+    holds(text, DIGITS_MIN)
+}
+
+/// The same for a text that may be an item number or a barcode.
+pub fn code_holds_card_data(text: &str) -> bool {
+    holds(text, CODE_DIGITS_MIN)
+}
+
+/// Whether any text anywhere in a value holds card data. New fields are covered automatically.
+pub fn any_card_data(value: &impl Serialize) -> bool {
+    // Nearly every value is cleared by this cheap look. An escape ends in digits, which would hide a number.
+    let json = serde_json::to_string(value).unwrap_or_default();
+    let is_suspect = holds_card_data(&json) || json.contains('\\');
+    is_suspect && serde_json::from_str(&json).is_ok_and(|value| walk(&value, DIGITS_MIN))
+}
+
+fn walk(value: &Value, digits_min: usize) -> bool {
+    match value {
+        Value::String(text) => holds(text, digits_min),
+        Value::Array(values) => values.iter().any(|value| walk(value, digits_min)),
+        Value::Object(fields) => fields.iter().any(|(name, value)| match name.as_str() {
+            name if SKIPPED_FIELDS.contains(&name) => false,
+            name if CODE_FIELDS.contains(&name) => walk(value, CODE_DIGITS_MIN),
+            name => code_holds_card_data(name) || walk(value, digits_min),
+        }),
+        _ => false,
+    }
+}
+
+fn holds(text: &str, digits_min: usize) -> bool {
+    let bytes = text.as_bytes();
+    (0..bytes.len()).any(|at| {
+        if !bytes[at].is_ascii_digit() {
+            return false;
+        }
+        match bytes[..at].last() {
+            Some(b'0'..=b'9') => false,
+            // An international telephone number has up to 15 digits.
+            Some(b'+') => starts_with_number(&text[at..], 16),
+            _ => starts_with_track(&bytes[at..]) || starts_with_number(&text[at..], digits_min),
+        }
+    })
+}
+
+/// An account number, then the holder's name (track 1) or the expiry date (track 2).
+fn starts_with_track(bytes: &[u8]) -> bool {
+    let digits = |bytes: &[u8]| bytes.iter().take_while(|b| b.is_ascii_digit()).count();
+    let length = digits(bytes);
+    (DIGITS_MIN..=DIGITS_MAX).contains(&length)
+        && match &bytes[length..] {
+            [b'^', rest @ ..] => rest.iter().take(28).any(|b| *b == b'^'),
+            [b'=', rest @ ..] => digits(rest) >= 7,
+            _ => false,
+        }
+}
+
+/// A card number in one piece or in groups, whatever follows it.
+fn starts_with_number(text: &str, digits_min: usize) -> bool {
+    let mut digits = [0; DIGITS_MAX];
+    let (mut count, mut group) = (0, 0);
+    for c in text.chars().chain(['?']) {
+        if let Some(digit) = c.to_digit(10) {
+            if count == DIGITS_MAX {
+                return false;
+            }
+            digits[count] = digit;
+            count += 1;
+            group += 1;
+            continue;
+        }
+        if count >= digits_min && is_card_number(&digits[..count]) {
+            return true;
+        }
+        let separates = c.is_whitespace() || c.is_control() || matches!(c, '-' | '.' | '_' | '–');
+        // Lists of sizes and dates have shorter groups, and a barcode is complete.
+        if !separates || !matches!(group, 0 | 4..=8) {
+            return false;
+        }
+        group = 0;
+    }
+    false
+}
+
+fn is_card_number(digits: &[u32]) -> bool {
+    let prefix = digits[..4].iter().fold(0, |sum, digit| sum * 10 + digit);
+    let is_issued = match prefix {
+        // Visa.
+        4000..=4999 => matches!(digits.len(), 13 | 16 | 19),
+        // American Express.
+        3400..=3499 | 3700..=3799 => digits.len() == 15,
+        // Diners Club.
+        3000..=3059 | 3600..=3699 | 3800..=3999 => matches!(digits.len(), 14 | 16),
+        // Mir, Mastercard, RuPay, Troy.
+        2200..=2204 | 2221..=2720 | 5100..=5599 | 6061..=6085 | 9792 => digits.len() == 16,
+        // JCB, Maestro, Discover, UnionPay.
+        3528..=3589 | 5000..=5099 | 5600..=5899 | 6011 | 6200..=6304 | 6440..=6799 => {
+            digits.len() >= 16
+        }
+        _ => false,
+    };
+    let checks_out = |weigh: fn(u32) -> u32| {
+        let places = digits.iter().rev().zip([false, true].into_iter().cycle());
+        let terms =
+            places.map(|(digit, is_weighed)| if is_weighed { weigh(*digit) } else { *digit });
+        terms.sum::<u32>().is_multiple_of(10)
+    };
+    let is_barcode = digits.len() <= 14 && checks_out(|digit| digit * 3);
+    is_issued && !is_barcode && checks_out(|digit| digit * 2 / 10 + digit * 2 % 10)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Of ten numbers that differ in the last digit, one passes the Luhn check.
+    fn found(pattern: &str) -> usize {
+        let texts = (0..10).map(|digit| pattern.replace('#', &digit.to_string()));
+        texts.filter(|text| any_card_data(&[text])).count()
+    }
+
+    #[test]
+    fn card_data_is_told_from_other_numbers() {
+        for (pattern, expected) in [
+            ("411111111111111#", 1),
+            ("422222222222#", 1),
+            ("222300312200322#", 1),
+            ("3782 822463 1000#", 1),
+            ("table 12 4111-1111-1111-111# 12 30", 1),
+            ("4111.1111.1111.111#", 1),
+            ("\u{2}411111111111111#", 1),
+            (";999911111111111#=30121010000?", 10),
+            ("%B999911111111111#^KING/ADA^3012101?", 10),
+            ("IMEI 35693803564380#", 0),
+            ("+491711234567#", 0),
+            ("gift card 603571000000000#", 0),
+            ("sizes 40 41 42 43 44 45 46 4#", 0),
+            ("010400638133393110411111111111111#", 0),
+        ] {
+            assert_eq!(found(pattern), expected, "{pattern}");
+        }
+    }
+
+    #[test]
+    fn barcodes_pass() {
+        let codes = (4_006_381_330_000..4_006_381_333_000_u64).map(|code| code.to_string());
+        let valid = codes
+            .filter(|code| matches!(crate::ItemCode::parse(code), Ok(crate::ItemCode::Gtin(_))));
+        assert_eq!(valid.filter(|code| !holds_card_data(code)).count(), 300);
+    }
+}

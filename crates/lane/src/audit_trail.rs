@@ -1,0 +1,220 @@
+//! What a proposal changes, value by value, for the journal.
+//!
+//! A journal can never be erased, so PIN hashes and customers' personal details stay out of it. A large import
+//! stays cheap: unchanged records leave nothing, and many new ones are counted instead of listed.
+
+use std::collections::BTreeSet;
+
+use catalog::{Item, Record, Reference};
+use ledger::{AuditedChange, CredentialHolder, Proposal, StoreView, TableError};
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+
+/// More new items or customers in one proposal are only counted.
+const NEW_LISTED_MAX: usize = 50;
+/// Longer values are cut.
+const VALUE_BYTES_MAX: usize = 2000;
+/// The fields of a customer that affect prices and credit, and whose values are recorded.
+const CUSTOMER_TERMS: [&str; 6] = [
+    "tier",
+    "on_account",
+    "groups",
+    "employee",
+    "contracts",
+    "exempt_until",
+];
+const WITHHELD: &str = "(withheld)";
+
+pub fn change(what: String, before: Option<&str>, after: Option<&str>) -> AuditedChange {
+    let cut = |text: &str| {
+        let kept = text
+            .char_indices()
+            .take_while(|(at, _)| *at < VALUE_BYTES_MAX);
+        kept.map(|(_, c)| c).collect::<String>()
+    };
+    AuditedChange {
+        what: cut(&what),
+        before: before.map(cut),
+        after: after.map(cut),
+    }
+}
+
+/// Who proposes it and what it changes; `None` for the lanes' own housekeeping.
+pub fn of_proposal(
+    proposal: &Proposal,
+    store: &StoreView<'_>,
+) -> Result<Option<(String, Vec<AuditedChange>)>, TableError> {
+    Ok(Some(match proposal {
+        Proposal::Reference {
+            author, records, ..
+        } => (author.clone(), of_records(records, store)?),
+        Proposal::Publish {
+            author, records, ..
+        } => (
+            format!("head office: {author}"),
+            of_records(records, store)?,
+        ),
+        Proposal::Credential {
+            author,
+            holder,
+            credential,
+        } => {
+            let what = match holder {
+                CredentialHolder::Employee(id) => format!("employee {id} badge"),
+                CredentialHolder::Program(name) => format!("token {name}"),
+            };
+            let all = store.credentials()?;
+            let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
+                one.map(|one| match holder {
+                    CredentialHolder::Employee(_) => WITHHELD.to_owned(),
+                    CredentialHolder::Program(_) => json!(one.scopes).to_string(),
+                })
+            });
+            (
+                author.clone(),
+                vec![change(what, before.as_deref(), after.as_deref())],
+            )
+        }
+        _ => return Ok(None),
+    }))
+}
+
+fn of_records(records: &[Record], store: &StoreView<'_>) -> Result<Vec<AuditedChange>, TableError> {
+    let mut diff = Diff::default();
+    let (mut new_items, mut new_customers) = (Vec::new(), Vec::new());
+    for record in records {
+        match record {
+            Record::Item(new) => match store.item(&new.id) {
+                Some(old) => diff.item(old, new),
+                None => new_items.push((&new.id.0, new)),
+            },
+            Record::Customer(new) => match store.customer(&new.id) {
+                Some(old) => diff.record("customer", &new.id.0, Some(&old), new),
+                None => new_customers.push((&new.id.0, new)),
+            },
+            Record::Department(new) => diff.record(
+                "department",
+                &new.id.0,
+                store.department(&new.id).as_ref(),
+                new,
+            ),
+            Record::Tax(new) => diff.record("tax", &new.id.0, store.tax(&new.id).as_ref(), new),
+            Record::Employee(new) => {
+                diff.record("employee", &new.id.0, store.employee(&new.id).as_ref(), new)
+            }
+            Record::Recall(new) => {
+                diff.record("recall", &new.item.0, store.recall(&new.item).as_ref(), new)
+            }
+            Record::Settings(new) => diff.values("setting", &json!(*store.settings()), &json!(new)),
+            Record::Promotions(new) => {
+                let old = store.promotions_at(store.version())?;
+                let old = old.unwrap_or_default();
+                diff.values("promotion", &promotions(&old), &promotions(new));
+            }
+        }
+    }
+    diff.added("item", &new_items);
+    diff.added("customer", &new_customers);
+    store.check()?;
+    Ok(diff.0)
+}
+
+/// The promotions of a file by id, beside whatever else it sets.
+fn promotions(text: &str) -> Value {
+    let mut file: Map<String, Value> = toml::from_str(text).unwrap_or_default();
+    if let Some(Value::Array(list)) = file.remove("promotion") {
+        file.extend(
+            list.into_iter()
+                .map(|one| (text_of(&one["id"]).unwrap_or_default(), one)),
+        );
+    }
+    Value::Object(file)
+}
+
+fn text_of(value: &Value) -> Option<String> {
+    match value {
+        Value::Null => None,
+        Value::String(text) => Some(text.clone()),
+        other => Some(other.to_string()),
+    }
+}
+
+#[derive(Default)]
+struct Diff(Vec<AuditedChange>);
+
+impl Diff {
+    fn item(&mut self, mut old: Item, new: &Item) {
+        // By far the most common change, so it is found without serializing the item.
+        if old.price != new.price {
+            let (before, after) = (old.price.to_string(), new.price.to_string());
+            self.0.push(change(
+                format!("item {} price", new.id),
+                Some(&before),
+                Some(&after),
+            ));
+        }
+        old.price = new.price;
+        old.price_since = new.price_since;
+        old.earlier_prices.clone_from(&new.earlier_prices);
+        self.record("item", &new.id.0, Some(&old), new);
+    }
+
+    fn added<T: Serialize + PartialEq>(&mut self, kind: &str, new: &[(&String, &T)]) {
+        if let [(first, _), .., (last, _)] = new
+            && new.len() > NEW_LISTED_MAX
+        {
+            let count = format!("{} added", new.len());
+            self.0.push(change(
+                format!("{kind}s {first} to {last}"),
+                None,
+                Some(&count),
+            ));
+            return;
+        }
+        for (id, record) in new {
+            self.record(kind, id, None, *record);
+        }
+    }
+
+    fn record<T: Serialize + PartialEq>(&mut self, kind: &str, id: &str, old: Option<&T>, new: &T) {
+        if old != Some(new) {
+            self.values(&format!("{kind} {id}"), &json!(old), &json!(new));
+        }
+    }
+
+    fn values(&mut self, what: &str, old: &Value, new: &Value) {
+        if old == new {
+            return;
+        }
+        let is_customer = what.starts_with("customer ");
+        // What is added or removed is one change, except for people, who have fields to withhold.
+        let is_person = is_customer || what.starts_with("employee ");
+        let objects: Vec<_> = [old, new]
+            .into_iter()
+            .filter_map(Value::as_object)
+            .collect();
+        if objects.len() == 2 || (is_person && !objects.is_empty()) {
+            for field in objects
+                .into_iter()
+                .flat_map(Map::keys)
+                .collect::<BTreeSet<_>>()
+            {
+                self.values(&format!("{what} {field}"), &old[field], &new[field]);
+            }
+            return;
+        }
+        let field = what.rsplit(' ').next().unwrap_or_default();
+        let is_withheld = field == "pin_hash" || (is_customer && !CUSTOMER_TERMS.contains(&field));
+        let [before, after] = [old, new].map(|value| {
+            text_of(value).map(|text| {
+                if is_withheld {
+                    WITHHELD.to_owned()
+                } else {
+                    text
+                }
+            })
+        });
+        self.0
+            .push(change(what.to_owned(), before.as_deref(), after.as_deref()));
+    }
+}

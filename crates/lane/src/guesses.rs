@@ -1,0 +1,68 @@
+//! The wait after several unknown gift cards or credit notes, so that their numbers cannot be tried in bulk.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use sale::{Command, PayWith, Refusal};
+
+/// This many misses are allowed in any [`WINDOW`]. A hit does not reset the count.
+const MISSES_MAX: usize = 5;
+const WINDOW: Duration = Duration::from_secs(60);
+
+/// The times of recent misses, by the monotonic clock.
+#[derive(Default)]
+pub struct GuessLimit(Mutex<Vec<Duration>>);
+
+impl GuessLimit {
+    pub fn check(&self, now: Duration) -> Result<(), Refusal> {
+        let mut misses = self.misses();
+        misses.retain(|at| now < *at + WINDOW);
+        if misses.len() < MISSES_MAX {
+            return Ok(());
+        }
+        let left = misses[0] + WINDOW - now;
+        let seconds = u32::try_from(left.as_secs() + 1).unwrap_or(u32::MAX);
+        Err(Refusal::TooManyWrongNumbers { seconds })
+    }
+
+    pub fn miss(&self, now: Duration) {
+        self.misses().push(now);
+    }
+
+    fn misses(&self) -> MutexGuard<'_, Vec<Duration>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether a command presents a gift card or a credit note.
+pub fn presents_number(command: &Command) -> bool {
+    match command {
+        Command::Approved { command, .. } => presents_number(command),
+        Command::Tender {
+            with: PayWith::GiftCard { .. },
+            ..
+        } => true,
+        // A refund to a new note has no number yet.
+        Command::Tender {
+            with: PayWith::StoreCredit { number },
+            ..
+        } => number.contains(char::is_numeric),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wait_ends_a_minute_after_the_first_of_five_misses() {
+        let limit = GuessLimit::default();
+        for now in (0..5).map(Duration::from_secs) {
+            assert_eq!(limit.check(now), Ok(()));
+            limit.miss(now);
+        }
+        assert!(limit.check(Duration::from_secs(59)).is_err());
+        assert_eq!(limit.check(WINDOW), Ok(()));
+    }
+}

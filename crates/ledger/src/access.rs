@@ -1,0 +1,118 @@
+//! Badges, the tokens of programs, and wrong PINs that a manager should know about.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{BookVersion, EmployeeId};
+use i18n::exception;
+use sale::{BusinessDay, LocalTime, WrongPins};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::apply::Rules;
+use crate::store::{BOOK, row};
+use crate::{Entry, ExceptionKind, Outcome, StoreView, Table, TableError};
+
+const CREDENTIALS: &[u8] = b"credentials";
+/// The counts of wrong PINs for one employee, in the whole store on one day, that raise an exception.
+const WRONG_PINS_REPORTED: [u32; 3] = [3, 10, 100];
+
+/// What a program may change with its token.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum TokenScope {
+    /// Items, departments, taxes and recalls.
+    Catalog,
+    Customers,
+    Employees,
+    Promotions,
+    Settings,
+    /// Inviting lanes.
+    Invite,
+}
+
+/// Each has at most one credential: a badge, or a token.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum CredentialHolder {
+    Employee(EmployeeId),
+    Program(String),
+}
+
+/// A badge or a token. Its secret is random and long, so a fast hash protects it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Credential {
+    #[serde(with = "serde_bytes")]
+    hash: [u8; 32],
+    /// Empty for a badge, which has the rights of its holder.
+    pub scopes: BTreeSet<TokenScope>,
+}
+
+impl Credential {
+    pub fn new(secret: &str, scopes: BTreeSet<TokenScope>) -> Credential {
+        let hash = blake3::hash(secret.as_bytes()).into();
+        Credential { hash, scopes }
+    }
+}
+
+impl StoreView<'_> {
+    pub fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, TableError> {
+        Ok(row(self.tables, Table::Meta, CREDENTIALS)?.unwrap_or_default())
+    }
+
+    /// Whose badge or token this is.
+    pub fn holder_of(&self, secret: &str) -> Result<Option<CredentialHolder>, TableError> {
+        let hash = blake3::hash(secret.as_bytes());
+        let mut all = self.credentials()?.into_iter();
+        Ok(all.find_map(|(holder, credential)| (hash == credential.hash).then_some(holder)))
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn credential(
+        &mut self,
+        holder: &CredentialHolder,
+        credential: Option<&Credential>,
+    ) -> Result<Outcome, TableError> {
+        let mut all = StoreView::new(self.tables).credentials()?;
+        match credential {
+            Some(credential) => all.insert(holder.clone(), credential.clone()),
+            None => all.remove(holder),
+        };
+        self.put(Table::Meta, CREDENTIALS, &all)?;
+        let version = BookVersion(self.count(BOOK)?);
+        Ok(Outcome::Changed { version })
+    }
+
+    pub(crate) fn wrong_pin(
+        &mut self,
+        entry: &Entry,
+        employee: &EmployeeId,
+        at: LocalTime,
+    ) -> Result<(), TableError> {
+        let known = Some(employee.0.as_str()).filter(|_| !WrongPins::is_placeholder(employee));
+        let key = format!("wrong-pins/{}", known.unwrap_or_default()).into_bytes();
+        let day = &at.business_day();
+        let count = match row::<(BusinessDay, u32)>(self.tables, Table::Meta, &key)? {
+            Some((on, count)) if on == *day => count.saturating_add(1),
+            _ => 1,
+        };
+        self.put(Table::Meta, &key, &(day, count))?;
+        if !WRONG_PINS_REPORTED.contains(&count) {
+            return Ok(());
+        }
+        let lane = StoreView::new(self.tables).lane(entry.lane)?;
+        let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
+        let note = match known {
+            Some(employee) => exception::WrongPins {
+                count,
+                employee,
+                day,
+                lane,
+            }
+            .note(),
+            None => exception::UnknownSignIns { count, day, lane }.note(),
+        };
+        self.exception(ExceptionKind::WrongPins, Some(entry), note)
+    }
+}

@@ -1,0 +1,274 @@
+//! Attacks on a running store: card data, changes without a manager, guessed PINs and codes, open folders.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use api::{CommandRequest, Problem};
+use catalog::Role;
+use lane_http::{Authorization, LaneClient};
+use sale::{Command, Pin, Refusal};
+use serde_json::{Value, json};
+use testkit::words::command;
+
+use crate::common::{Lane, Store, as_manager, plain_items, run, run_json, runtime, text};
+
+fn paths(folder: &Path) -> Vec<PathBuf> {
+    let inside = fs::read_dir(folder).into_iter().flatten().flatten();
+    inside
+        .flat_map(|entry| paths(&entry.path()))
+        .chain([folder.to_owned()])
+        .collect()
+}
+
+fn is_stored(folder: &Path, needle: &str) -> bool {
+    let grep = std::process::Command::new("grep")
+        .args(["-rqaF", needle, text(folder)])
+        .status();
+    grep.expect("grep runs").success()
+}
+
+fn exported(lane: &Lane) -> String {
+    String::from_utf8_lossy(&run(&["export", text(&lane.folder)]).stdout).into_owned()
+}
+
+async fn refusal(lane: &Lane, words: &str) -> Refusal {
+    match lane.try_do(command(words)).await {
+        Err(Problem::Refused { refusal, .. }) => refusal,
+        other => panic!("{words}: {other:?}"),
+    }
+}
+
+async fn imports(client: &LaneClient, kind: &str, file: &str) -> bool {
+    let report = client
+        .import(Some(kind), file.as_bytes().to_vec(), &mut |_| ())
+        .await;
+    report.is_ok_and(|report| report["imported"] == 1)
+}
+
+fn soap(name: &str, price: &str) -> String {
+    format!("item_id,description,department,price,tax\nX1,{name},grocery,{price},none\n")
+}
+
+/// Every command of the API, once for each of its texts, with `secret` in that text.
+fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
+    let (mut all, item) = (Vec::new(), &plain_items(1)[0]);
+    for schema in description["components"]["schemas"]["Command"]["oneOf"]
+        .as_array()
+        .expect("commands")
+    {
+        let mut plain = json!({});
+        for name in schema["required"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+        {
+            let field = &schema["properties"][name];
+            plain[name] = match name {
+                "type" => field["const"].clone(),
+                "code" => json!(item),
+                "fields" => json!({ "name": "Ada" }),
+                "with" => json!("points"),
+                "work" => json!("count"),
+                "kind" => json!("quote"),
+                "command" => json!({ "type": "no-sale", "reason": "change" }),
+                _ if field["type"] == "integer" => json!(1),
+                _ => json!("1"),
+            };
+        }
+        for name in schema["properties"].as_object().expect("fields").keys() {
+            let shapes = json!([
+                secret, [secret], { "name": secret }, [{ "value": "1", "pieces": 1, "of": secret }],
+                { "cheque": { "number": secret } }, { "adjust": { "reason": secret } },
+                { "receive": { "reference": secret } }, { "transfer-out": { "to": secret } },
+            ]);
+            for shape in shapes.as_array().into_iter().flatten() {
+                let mut one = plain.clone();
+                one[name] = shape.clone();
+                all.extend(serde_json::from_value::<Command>(one));
+            }
+        }
+    }
+    all
+}
+
+#[test]
+fn card_data_is_never_stored_and_files_are_private() {
+    runtime().block_on(async {
+        let mut store = Store::start(1, true).await;
+        let lane = &store.lanes[0];
+        let number = format!("4{}", "1".repeat(15));
+        let description = lane.client.json("/v1/openapi.json").await.unwrap();
+        let secrets = [number.clone(), format!(";{number}=30121010000?")];
+        let commands = secrets
+            .map(|secret| commands_with(&secret, &description))
+            .concat();
+        assert!(commands.len() > 150, "{}", commands.len());
+        assert_eq!(
+            refusal(lane, &format!("in {number} 1")).await,
+            Refusal::WrongPin
+        );
+        lane.sign_in_as(Role::Manager).await;
+        // Without an open sale, and with one.
+        for _ in 0..2 {
+            for command in &commands {
+                assert!(lane.try_do(command.clone()).await.is_err(), "{command:?}");
+            }
+            lane.scan(&plain_items(1)[0]).await;
+        }
+        let request = CommandRequest {
+            id: Some(number.clone()),
+            command: command("cash"),
+        };
+        lane.client.command(&request).await.unwrap().unwrap();
+        assert!(!imports(&lane.client, "items", &soap(&number, "1.00")).await);
+        assert!(
+            !imports(
+                &lane.client,
+                "settings",
+                &format!("store_name = '{number}'")
+            )
+            .await
+        );
+        assert!(
+            lane.client
+                .json(&format!("/v1/customers/{number}"))
+                .await
+                .is_err()
+        );
+        store.wait_complete().await;
+        assert!(!exported(lane).contains(&number));
+        assert!(!is_stored(store.folder.path(), &number));
+
+        store.lanes[0].stop();
+        let folder = store.lane_folder(1);
+        let mode = |path: &Path| fs::metadata(path).map_or(0, |data| data.permissions().mode());
+        for path in paths(&folder) {
+            fs::set_permissions(&path, fs::Permissions::from_mode(mode(&path) | 0o044)).unwrap();
+        }
+        store.lanes[0] = Lane::start(&folder).await;
+        for path in [paths(&folder), paths(&store.hq_folder())].concat() {
+            assert_eq!(mode(&path) & 0o077, 0, "{path:?}");
+        }
+    });
+}
+
+#[test]
+fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
+    runtime().block_on(async {
+        let store = Store::start(1, true).await;
+        let lane = &store.lanes[0];
+        let dir = text(&lane.folder);
+        let client = |given| lane.client.clone().authorized(given);
+        let cashier = Authorization::Manager("301".into(), Pin("1357".to_owned()));
+        for given in [
+            Authorization::None,
+            cashier,
+            Authorization::Token("0".to_owned()),
+        ] {
+            assert!(client(given.clone()).invite().await.is_err());
+            assert!(!imports(&client(given), "items", &soap("Soap", "0.01")).await);
+        }
+        assert_eq!(run_json(&["invite", dir]).0, 1);
+        assert!(imports(&lane.client, "items", &soap("Soap", "2.00")).await);
+        let (_, issued) = run_json(&as_manager(&["token", dir, "erp", "--scope", "catalog"]));
+        let token = issued["secret"].as_str().unwrap();
+        let program = client(Authorization::Token(token.to_owned()));
+        assert!(imports(&program, "items", &soap("Soap", "0.01")).await);
+        let promoted = "employee_id,name,role,pin\n301,Nia,manager,1357\n";
+        assert!(!imports(&program, "employees", promoted).await);
+        assert!(program.invite().await.is_err());
+        assert!(imports(&lane.client, "employees", promoted).await);
+        run(&as_manager(&["token", dir, "erp", "--revoke"]));
+        assert!(!imports(&program, "items", &soap("Soap", "2.00")).await);
+
+        let customer = &demo::sample::customers()[0];
+        let search = format!("/v1/customers?search={}", customer.id);
+        assert!(lane.client.json(&search).await.is_err());
+        lane.sign_in().await;
+        lane.client.json(&search).await.unwrap();
+        store.wait_complete().await;
+        let journal = exported(lane);
+        for words in [
+            [
+                "program: erp",
+                "item X1 price",
+                r#""before":"2.00""#,
+                r#""after":"0.01""#,
+            ],
+            [r#""by":"101""#, "employee 301 role", "cashier", "manager"],
+            [r#""by":"101""#, "promotion pasta-night", "before", "after"],
+            ["no manager", "setting store_name", "before", "after"],
+            [r#""by":"201""#, "Audit", "viewed-customers", &customer.id.0],
+        ] {
+            assert!(
+                journal
+                    .lines()
+                    .any(|line| words.iter().all(|word| line.contains(word))),
+                "{words:?}"
+            );
+        }
+        assert!(!journal.contains("argon2") && !journal.contains(&customer.name));
+        assert!(is_stored(&store.hq_folder(), "item X1 price"));
+        assert!(!is_stored(store.folder.path(), token));
+        store.assert_verified();
+    });
+}
+
+#[test]
+fn pins_badges_and_credit_notes_cannot_be_guessed() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let lane = &store.lanes[0];
+        let own = lane.client.view().await.unwrap().lane;
+        let mut answers = String::new();
+        for _ in 0..8 {
+            answers += &lane
+                .client
+                .retire(own, "102", "0000")
+                .await
+                .unwrap_err()
+                .to_string();
+        }
+        assert!(answers.contains("Too many wrong PINs"), "{answers}");
+        let issue = as_manager(&["badge", text(&lane.folder), "102"]);
+        let [lost, badge] =
+            [(); 2].map(|()| run_json(&issue).1["secret"].as_str().unwrap().to_owned());
+        assert_eq!(
+            refusal(lane, &format!("in 102 {lost}")).await,
+            Refusal::WrongPin
+        );
+        lane.done(Command::SignIn {
+            employee: "".into(),
+            pin: Pin(badge.clone()),
+        })
+        .await;
+        store.settle().await;
+        let exceptions = lane.client.json("/v1/exceptions").await.unwrap();
+        assert_eq!(exceptions[0]["kind"], "wrong-pins");
+        assert!(!is_stored(store.folder.path(), &badge));
+
+        let item = &plain_items(1)[0];
+        lane.sell(item).await;
+        lane.done(command("return 1-000001 1")).await;
+        lane.done(command("with credit -")).await;
+        lane.scan(item).await;
+        for guess in ["C1-000002", "C1-000002-00000000"] {
+            let refused = refusal(lane, &format!("with credit {guess}")).await;
+            assert!(
+                matches!(refused, Refusal::UnknownCredit { .. }),
+                "{refused}"
+            );
+        }
+        let mut refusals = Vec::new();
+        for _ in 0..6 {
+            refusals.push(refusal(lane, "with credit C1-000003").await);
+        }
+        assert!(
+            refusals
+                .iter()
+                .any(|one| matches!(one, Refusal::TooManyWrongNumbers { .. }))
+        );
+    });
+}
