@@ -12,6 +12,7 @@ mod description;
 mod employees;
 mod full_disk;
 mod goods;
+mod imports;
 mod json;
 mod limits;
 mod mail;

@@ -201,6 +201,11 @@ fn every_path_works_on_real_lanes() {
         *lane = runtime.block_on(Lane::start_with(&lane.folder.clone(), devices));
     }
     runtime.block_on(store.wait_together());
+    std::fs::write(
+        store.folder.path().join("odd.csv"),
+        "Name;Wieviel\nQuince jelly;3,40\n",
+    )
+    .expect("a file");
     let succeeded = Succeeded::default();
     let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane], &succeeded));
     let day = std::fs::read_to_string(concat!(

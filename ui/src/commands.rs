@@ -125,6 +125,7 @@ pub enum Action {
     Stock,
     Exceptions,
     Invite,
+    ImportGoods,
     /// Goods that were scanned and have no name yet.
     NameItem,
     GiftCard,
@@ -374,6 +375,8 @@ pub const COMMANDS: &[CommandInfo] = &[
 
     row(Action::NameItem, "do-name-item", Icon::PackagePlus).within(&[Menu::Day]).by(Role::Supervisor).gives(&["add-item"]),
     row(Action::Invite, "do-invite", Icon::MonitorUp).within(&[Menu::Day]).by(Role::Manager).gives(&["invite"]),
+    row(Action::ImportGoods, "do-import", Icon::FileInput).within(&[Menu::Day]).by(Role::Manager)
+        .gives(&["goods-files", "import-goods"]),
 
     row(Action::GiftCard, "do-gift-card", Icon::Gift).within(&[Menu::Pay]).gives(&["tender", "gift-card"]),
     row(Action::Points, "do-points", Icon::Star).within(&[Menu::Pay]).gives(&["tender"]),

@@ -258,7 +258,11 @@ pub const RETURN_REASONS: [(&str, bool); 4] = [
 ];
 
 const BEGINNINGS: &[(&str, &str)] = &[("first-new", "new"), ("first-join", "join")];
-const FIRST_GOODS: &[(&str, &str)] = &[("first-scan", "none"), ("first-sample", "sample")];
+const FIRST_GOODS: &[(&str, &str)] = &[
+    ("first-scan", "none"),
+    ("first-sample", "sample"),
+    ("do-import", "file"),
+];
 const COUNTRIES: &[(&str, &str)] = &[
     ("country-us", "US"),
     ("country-ca", "CA"),

@@ -194,6 +194,8 @@ pub struct Opening {
     pub form: Option<Form>,
     /// Signs the new manager in.
     pub pin: Option<Pin>,
+    /// The first goods come from a file.
+    pub has_file: bool,
 }
 
 #[derive(Clone, Debug, Default)]

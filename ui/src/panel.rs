@@ -43,6 +43,7 @@ pub enum ListOf {
     },
     Customers,
     Slips,
+    Goods,
     Purchases,
     Approvals,
     Price,
@@ -57,6 +58,7 @@ impl ListOf {
         match self {
             ListOf::Items { .. } => "do-find",
             ListOf::Customers => "do-customer",
+            ListOf::Goods => "do-import",
             ListOf::Slips => "do-hold-list",
             ListOf::Purchases => "do-purchases",
             ListOf::Approvals => "do-approvals",
@@ -116,8 +118,16 @@ pub enum Pick {
     Customer(CustomerId),
     Slip(String),
     Receipt(String),
-    Approve { id: String, about: String },
+    Approve {
+        id: String,
+        about: String,
+    },
     Do(Action),
+    /// The next step of an import.
+    Goods(Box<api::Query>),
+    /// What a column may mean.
+    Among(Vec<ListRow>),
+    Read(String),
 }
 
 /// A receipt of which goods come back.

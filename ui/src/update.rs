@@ -8,6 +8,7 @@ mod answers;
 mod enter;
 mod first_run;
 mod functions;
+mod goods;
 mod lists;
 mod pay;
 mod replies;

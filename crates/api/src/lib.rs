@@ -11,7 +11,7 @@ mod view;
 pub use address::{API_FILE, ApiAddress, TOKEN_FILE};
 pub use lane::{Answer, CommandRequest, Done, LanePort, Problem, Ticket, Update};
 pub use query::{
-    CustomerFound, CustomerKnown, FirstGoods, FirstRun, ItemFound, LineLeft, Paper,
+    CustomerFound, CustomerKnown, FirstGoods, FirstRun, GoodsImport, ItemFound, LineLeft, Paper,
     PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft, price_with_unit,
 };
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};

@@ -83,6 +83,14 @@ pub enum Query {
         /// Of a piece.
         price: String,
     },
+    /// Files on this register and its USB sticks that may hold goods.
+    GoodsFiles,
+    /// Imports goods from one of them, or with `dry_run` says what that would do.
+    ImportGoods {
+        file: String,
+        map: catalog::ColumnMap,
+        dry_run: bool,
+    },
     /// Lets one more register join the store: answers with the code that it wants.
     Invite,
     /// Begins a shop where there is none, or where nobody works yet.
@@ -113,7 +121,7 @@ pub enum Query {
 
 impl Query {
     /// The names of all queries.
-    pub const NAMES: [&str; 22] = [
+    pub const NAMES: [&str; 24] = [
         "items",
         "tiles",
         "customers",
@@ -132,6 +140,8 @@ impl Query {
         "ask-approval",
         "approve",
         "add-item",
+        "goods-files",
+        "import-goods",
         "invite",
         "set-up",
         "join",
@@ -159,6 +169,8 @@ impl Query {
             Query::AskApproval { .. } => "ask-approval",
             Query::Approve { .. } => "approve",
             Query::AddItem { .. } => "add-item",
+            Query::GoodsFiles => "goods-files",
+            Query::ImportGoods { .. } => "import-goods",
             Query::Invite => "invite",
             Query::SetUp { .. } => "set-up",
             Query::Join { .. } => "join",
@@ -225,6 +237,8 @@ pub enum QueryReply {
     Asked(Box<ApprovalAsked>),
     Approved,
     Added,
+    GoodsFiles(Vec<String>),
+    Goods(Box<GoodsImport>),
     Invited {
         code: String,
         valid_minutes: u32,
@@ -236,6 +250,18 @@ pub enum QueryReply {
     Joined,
     /// The name of whoever it is.
     Proved(String),
+}
+
+/// What became, or would become, of a file of goods.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GoodsImport {
+    pub file: String,
+    pub dry_run: bool,
+    pub columns: Vec<catalog::ColumnUse>,
+    pub items: u64,
+    pub rows_left_out: u64,
+    /// Problems, losses and notes, a sentence each.
+    pub remarks: Vec<String>,
 }
 
 /// An item as a search finds it.

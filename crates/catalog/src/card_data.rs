@@ -11,7 +11,14 @@ const DIGITS_MAX: usize = 19;
 /// Item numbers often have 13 or 14 digits, and cards hardly ever do.
 const CODE_DIGITS_MIN: usize = 15;
 /// Fields that hold item numbers and other codes.
-const CODE_FIELDS: [&str; 13] = [
+pub(crate) const CODE_FIELDS: &[&str] = &[
+    "item_id",
+    "other_id",
+    "customer_id",
+    "gtin",
+    "kit",
+    "choose",
+    "recalled_lots",
     "id",
     "code",
     "codes",

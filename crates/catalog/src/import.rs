@@ -4,28 +4,51 @@
 //! so far. A wrong row becomes an `ImportProblem` with its line and column, and the rows after it are still
 //! read. So is the rest of a damaged file, as long as it still has lines.
 //!
-//! What the importer does not do: it does not open or decompress files, does not know what the
-//! store already holds, and never puts a PIN into a problem.
+//! What the importer does not do: it does not open or decompress files, and never puts a PIN into a problem.
+//!
+//! There are two steps, because head office takes the first and each store the second: a row becomes a
+//! [`RowPatch`], and a [`Merger`] lays that over what the store holds. IMPORTING.md is the guide.
 
 mod header;
+mod merge;
+mod patch;
 mod people;
 mod reference;
 mod rows;
 mod selling;
 mod taxes;
+mod text;
 mod words;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Read;
 
 use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{DepartmentId, Record};
-use header::{Cells, Header};
-use rows::{Row, Rows};
+use crate::{DepartmentId, Record, Reference, TaxCategory};
+use header::Header;
+pub use merge::{ImportSummary, Merger, merge_settings};
+pub use patch::RowPatch;
+use patch::Translator;
+use rows::Rows;
+use text::PlainText;
+
+/// The field that a column means, by the column's name; empty to leave it out. Other columns are guessed.
+pub type ColumnMap = BTreeMap<String, String>;
+
+/// How a column is read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ColumnUse {
+    pub column: String,
+    /// Empty if it is left out.
+    pub field: String,
+    /// Its cell in the first row of a file of goods.
+    pub example: String,
+}
 
 /// Turns an employee's PIN into an argon2id hash in PHC string format. Given by the caller, because
 /// this crate has no randomness for the salt.
@@ -152,20 +175,19 @@ fn both<A, B>(
 /// The ids and codes of a file so far, to find duplicates.
 #[derive(Default)]
 struct Seen {
-    /// The row of each id, and of each code's key.
-    rows: BTreeMap<String, u64>,
+    /// The row of each id, and of each code's key, by its hash: a million rows take little memory that way.
+    rows: BTreeMap<u64, u64>,
     departments: BTreeSet<DepartmentId>,
     no_tax: bool,
 }
 
-/// The records of a CSV file, read as they are asked for.
-pub struct Import<R> {
-    rows: Rows<R>,
-    /// `None` if the header cannot be used: then its problem is the only result.
-    header: Option<Header>,
-    currency: Currency,
-    map_pin: MapPin,
-    seen: Seen,
+/// The records of a CSV file, read as they are asked for. As an iterator it reads for an empty store.
+pub struct Import<R: Read> {
+    rows: std::iter::Peekable<Rows<PlainText<R>>>,
+    header: Header,
+    columns: Vec<ColumnUse>,
+    translator: Translator,
+    merger: Merger,
     pending: VecDeque<Result<Record, ImportProblem>>,
 }
 
@@ -178,52 +200,132 @@ impl<R: Read> Import<R> {
         currency: Currency,
         map_pin: MapPin,
     ) -> Import<R> {
-        let mut rows = Rows::new(reader);
-        let mut pending = VecDeque::new();
-        let header = match Header::read(&mut rows, kind) {
-            Ok(header) => Some(header),
-            Err(problem) => {
-                pending.push_back(Err(problem));
-                None
-            }
+        Import::mapped(reader, kind, currency, map_pin, &ColumnMap::new())
+    }
+
+    /// The same where somebody has said what columns mean.
+    pub fn mapped(
+        reader: R,
+        kind: Option<ImportKind>,
+        currency: Currency,
+        map_pin: MapPin,
+        map: &ColumnMap,
+    ) -> Import<R> {
+        let mut rows = Rows::new(PlainText::new(reader));
+        let header = Header::read(&mut rows, kind, map);
+        let translator = Translator {
+            currency,
+            comma_is_decimal: rows.delimiter != b',',
+            map_pin,
+            products: BTreeMap::new(),
         };
+        let mut rows = rows.peekable();
+        // A file of unknown kind may hold PINs.
+        let is_goods = kind == Some(ImportKind::Items) || header.place("price").is_some();
+        let first = rows
+            .peek()
+            .and_then(|row| row.as_ref().ok())
+            .filter(|_| is_goods);
+        let example = |place: usize| {
+            first
+                .and_then(|row| row.cells.get(place))
+                .map(|cell| text::cell_text(cell).chars().take(40).collect())
+        };
+        let columns = header
+            .names
+            .iter()
+            .zip(&header.fields)
+            .enumerate()
+            .map(|(place, (name, field))| ColumnUse {
+                column: name.clone(),
+                field: field.unwrap_or_default().to_owned(),
+                example: example(place).unwrap_or_default(),
+            })
+            .collect();
         Import {
+            pending: header.problem.iter().cloned().map(Err).collect(),
             rows,
             header,
-            currency,
-            map_pin,
-            seen: Seen::default(),
-            pending,
+            columns,
+            translator,
+            merger: Merger::default(),
         }
     }
 
-    /// Sets the departments that the store already has, so that a file of items does not rename them.
-    pub fn with_departments(mut self, known: impl IntoIterator<Item = DepartmentId>) -> Self {
-        self.seen.departments.extend(known);
+    /// Sets the store's tax categories, which rows may name.
+    pub fn with_taxes(mut self, taxes: Vec<TaxCategory>) -> Self {
+        self.merger = Merger::new(taxes);
         self
     }
 
     /// What the rows are; `None` where the header cannot be used.
     pub fn kind(&self) -> Option<ImportKind> {
-        self.header.as_ref().map(|header| header.kind)
+        self.header.problem.is_none().then_some(self.header.kind)
+    }
+
+    pub fn columns(&self) -> &[ColumnUse] {
+        &self.columns
     }
 
     /// The columns that are not understood and are left out.
     pub fn ignored_columns(&self) -> Vec<String> {
-        self.header.as_ref().map_or(Vec::new(), Header::ignored)
+        self.columns
+            .iter()
+            .filter(|used| used.field.is_empty())
+            .map(|used| used.column.clone())
+            .collect()
     }
 
-    /// The records of one row, in the order in which they must take effect.
-    fn records(&mut self, header: &Header, row: &Row) -> Result<Vec<Record>, Problems> {
-        let cells = header.cells(row)?;
-        match header.kind {
-            ImportKind::Items => reference::item(&cells, self.currency, &mut self.seen),
-            ImportKind::Departments => reference::department(&cells, &mut self.seen),
-            ImportKind::Taxes => taxes::tax(&cells, self.currency, &mut self.seen),
-            ImportKind::Employees => people::employee(&cells, &mut self.seen, &mut self.map_pin),
-            ImportKind::Customers => people::customer(&cells, &mut self.seen),
-            ImportKind::Recalls => reference::recall(&cells, &mut self.seen),
+    /// What the rows so far change.
+    pub fn summary(&self) -> ImportSummary {
+        self.merger.summary()
+    }
+
+    /// The next record, merged with what `store` holds.
+    pub fn next_for(&mut self, store: &dyn Reference) -> Option<Result<Record, ImportProblem>> {
+        self.next_by(|merger, patch| merger.records(patch, Some(store)))
+    }
+
+    /// The next [`Record::Row`], checked as far as that is possible without a store.
+    pub fn next_row(&mut self) -> Option<Result<Record, ImportProblem>> {
+        self.next_by(|merger, patch| {
+            merger.check(&patch)?;
+            Ok(vec![Record::Row(Box::new(patch))])
+        })
+    }
+
+    fn next_by(
+        &mut self,
+        make: impl Fn(&mut Merger, RowPatch) -> Result<Vec<Record>, Vec<ImportProblem>>,
+    ) -> Option<Result<Record, ImportProblem>> {
+        while self.pending.is_empty() && self.header.problem.is_none() {
+            let row = self.rows.next()?;
+            let line = row.as_ref().map_or(0, |row| row.line);
+            let made = match row.and_then(|row| self.translator.patch(&self.header, &row)) {
+                Ok(Some(patch)) => make(&mut self.merger, patch),
+                Ok(None) => {
+                    self.merger.note(line, "Skipped, because it is archived, a picture, or the product above variations");
+                    continue;
+                }
+                Err(problem) => Err(vec![problem]),
+            };
+            match made {
+                Ok(records) => self.pending.extend(records.into_iter().map(Ok)),
+                Err(problems) => {
+                    for mut problem in problems {
+                        if let Some(place) = problem
+                            .column
+                            .as_deref()
+                            .and_then(|field| self.header.place(field))
+                        {
+                            problem.column = Some(self.header.names[place].clone());
+                        }
+                        self.pending.push_back(Err(problem));
+                    }
+                }
+            }
         }
+        self.pending.pop_front()
     }
 }
 
@@ -231,30 +333,21 @@ impl<R: Read> Iterator for Import<R> {
     type Item = Result<Record, ImportProblem>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        loop {
-            if let Some(ready) = self.pending.pop_front() {
-                return Some(ready);
-            }
-            let header = self.header.take()?;
-            let Some(row) = self.rows.next() else {
-                self.header = Some(header);
-                return None;
-            };
-            let row = row.map_err(Problems::from);
-            match row.and_then(|row| self.records(&header, &row)) {
-                Ok(records) => self.pending.extend(records.into_iter().map(Ok)),
-                Err(Problems(problems)) => self.pending.extend(problems.into_iter().map(Err)),
-            }
-            self.header = Some(header);
-        }
+        self.next_by(|merger, patch| merger.records(patch, None))
     }
+}
+
+fn hash(key: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    key.hash(&mut hasher);
+    hasher.finish()
 }
 
 impl Seen {
     /// Notes the keys of this row, or reports that an earlier row has one of them. A refused row notes nothing.
-    fn note(&mut self, cells: &Cells<'_>, keys: &[(&str, String)]) -> Result<(), ImportProblem> {
+    fn note(&mut self, cells: &RowPatch, keys: &[(&str, String)]) -> Result<(), ImportProblem> {
         for (field, key) in keys {
-            if let Some(earlier) = self.rows.get(key) {
+            if let Some(earlier) = self.rows.get(&hash(key)) {
                 return Err(cells.problem(
                     field,
                     format!("line {earlier} has it already: change one of the two"),
@@ -262,7 +355,7 @@ impl Seen {
             }
         }
         for (_, key) in keys {
-            self.rows.insert(key.clone(), cells.row);
+            self.rows.insert(hash(key), cells.row);
         }
         Ok(())
     }

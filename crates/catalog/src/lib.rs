@@ -27,7 +27,10 @@ pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
 };
 pub use i18n::Language;
-pub use import::{Import, ImportKind, ImportProblem, MapPin};
+pub use import::{
+    ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, MapPin, Merger,
+    RowPatch, merge_settings,
+};
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, PriceSince, Selling, TaxCategory,
     TaxHoliday, TaxId, TaxPart, TaxThreshold,

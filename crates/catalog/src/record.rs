@@ -47,6 +47,15 @@ pub enum Record {
     Promotions(String),
     Settings(Settings),
     Recall(Recall),
+    /// What is on hand of an item, in thousandths of its unit.
+    Stock {
+        item: ItemId,
+        milli: i64,
+    },
+    /// A row that head office publishes. Each store merges it with what it holds before it proposes the result.
+    Row(Box<crate::RowPatch>),
+    /// Likewise the settings that a file names, as TOML.
+    SomeSettings(String),
 }
 
 /// Goods that must not be sold, by item and lot. A new recall of an item replaces the one before; a recall of

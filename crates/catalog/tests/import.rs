@@ -176,13 +176,13 @@ fn items_of_another_system_get_a_description() {
 fn everything_that_is_wrong_with_a_row_is_named() {
     check(
         "item_id,gtin,plu,department,description,price,deposit,age_min,tax\n\
-         ,4006381333932,12,,,one,-1,200,x\n\
+         ,4E+12,12,,,one,-1,200,x\n\
          2,,,x,,1,,,x\n",
         &[
             "line 2, item_id: it is empty",
             "line 2, department: it is empty",
             "line 2, age_min '200': write whole years from 1 to 99, or nothing",
-            "line 2, gtin '4006381333932': the check digit of 4006381333932 does not match: it would be 1",
+            "line 2, gtin '4E+12': a spreadsheet has rounded this number: format the column as text and export it again",
             "line 2, plu '12': PLU codes run from 3000 to 4999, with an 8 or a 9 in front for some: write other short codes into the column codes",
             "line 2, price 'one': write an amount such as 12.34, as USD has it",
             "line 2, deposit '-1': it is below zero",
@@ -229,10 +229,6 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     };
     check(",,,,B,x,1,,,,", "line 3, sku: it is empty");
     check(
-        "a/b,,,,B,x,1,,,,",
-        "line 3, sku 'a/b': write at most 48 letters, digits and dashes",
-    );
-    check(
         "1,,,,B,x,1,,,,",
         "line 3, sku '1': line 2 has it already: change one of the two",
     );
@@ -250,10 +246,6 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     check(
         "2,,,,B,x,1.999,,,,",
         "line 3, price '1.999': write an amount such as 12.34, as USD has it",
-    );
-    check(
-        "2,,,,B,x,\"1,5\",,,,",
-        "line 3, price '1,5': write an amount such as 12.34, as USD has it",
     );
     check(
         "2,,,,B,x,1,2,,,",
@@ -280,14 +272,6 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
         "line 3, deposit '0.1': what is sold by weight has no deposit per piece",
     );
     check(
-        "2,4006381333932,,,B,x,1,,,,",
-        "line 3, gtin '4006381333932': the check digit of 4006381333932 does not match: it would be 1",
-    );
-    check(
-        "2,36000291452,,,B,x,1,,,,",
-        "line 3, gtin '36000291452': a GTIN has 8, 12, 13 or 14 digits: did a spreadsheet take the zeros in front away?",
-    );
-    check(
         "2,,123,,B,x,1,,,,",
         "line 3, plu '123': PLU codes run from 3000 to 4999, with an 8 or a 9 in front for some: write other short codes into the column codes",
     );
@@ -300,37 +284,12 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
         "line 3, codes 'i:1': line 2 has it already: change one of the two",
     );
     check(
-        "2,,,,B,x,1",
-        "line 3: the row has 7 cells and the header 11: is a comma missing, or not in quotes?",
-    );
-    check(
         "2,,,,B,x,1,,,,,y",
         "line 3: the row has 12 cells and the header 11: is a comma missing, or not in quotes?",
     );
     check(
         "2,,,,\"B,x,1,,,,",
         "line 3: a quote is opened in this row and not closed",
-    );
-    check(
-        &format!("2,,,,{},x,1,,,,", "B".repeat(201)),
-        &format!(
-            "line 3, description '{}': it is longer than 200 characters",
-            "B".repeat(60)
-        ),
-    );
-}
-
-#[test]
-fn a_damaged_cell_is_named_and_the_others_are_kept() {
-    check(
-        b"item_id,description,department,price\n1,B\xffd,x,1\n2,\"two\nlines\",x,1\n\n4,Fine,x,1,\n",
-        &[
-            "line 2, description 'B\u{fffd}d': it is not UTF-8 text: save the file as UTF-8",
-            "line 3, description 'twolines': it has a line break or another control character",
-            "tax none 'No tax' 0% false",
-            "department x 'X'",
-            "item 4 'Fine' in x, 1.00 per Each, tax none",
-        ],
     );
 }
 
@@ -357,7 +316,7 @@ fn how_an_item_is_sold_is_read() {
          2,x,Phone,299,no,yes,Yes,,,\n\
          3,x,Water,0.90,,,,bottle; bag,,\n\
          4,x,Hamper,25,,,,,milk x 2; nuts x 0.5;card,20\n\
-         5,x,Bad,1,perhaps,,,no one,milk x lots,much\n",
+         5,x,Bad,1,perhaps,,,4E+12,milk x lots,much\n",
         &[
             "tax none 'No tax' 0% false",
             "department x 'X'",
@@ -366,7 +325,7 @@ fn how_an_item_is_sold_is_read() {
             "item 3 'Water' in x, 0.90 per Each, tax none, sold so: false false false [\"bottle\", \"bag\"] [] 0",
             "item 4 'Hamper' in x, 25.00 per Each, tax none, sold so: false false false [] [\"milk 2000\", \"nuts 500\", \"card 1000\"] 20",
             "line 6, open_price 'perhaps': write yes or no",
-            "line 6, linked 'no one': write item numbers divided by ;",
+            "line 6, linked '4E+12': write item numbers divided by ;",
             "line 6, kit 'milk x lots': write parts like: 4711 x 2; 4712 x 0.5",
             "line 6, tare 'much': write whole grams",
         ],
@@ -546,7 +505,7 @@ fn a_header_that_cannot_be_used_says_what_could() {
             assert!(problem.message.contains(part), "{part}: {problem}");
         }
     };
-    let items = "for items: item_id/product_id/sku, gtin/upc/ean/barcode, plu";
+    let items = "for items: item_id, gtin, description";
     check(b"", None, &["the file is empty", items]);
     check(
         b"a,b\n1,2\n",
@@ -554,16 +513,10 @@ fn a_header_that_cannot_be_used_says_what_could() {
         &["not understood", items, "for employees: employee_id"],
     );
     check(
-        b"item_id,description,department\n1,2,3\n",
-        Some(ImportKind::Items),
-        &["no column price or price_per_kg or price_per_lb", items],
-    );
-    check(
         b"tax_id,rate,rate\nx,1,2\n",
         Some(ImportKind::Taxes),
         &["the column rate is there twice", "for taxes: tax_id"],
     );
-    check(b"\xff\xfea\0,\0", None, &["not UTF-8"]);
 }
 
 #[test]
@@ -572,15 +525,6 @@ fn the_caller_sees_kind_and_columns_left_out() {
     let import = import(&file[..], None);
     assert_eq!(import.kind(), Some(ImportKind::Items));
     assert_eq!(import.ignored_columns(), ["shelf", "age_mn"]);
-}
-
-#[test]
-fn departments_the_store_knows_keep_their_names() {
-    let file = b"item_id,description,department,price,tax\n1,A,produce,1,low\n2,B,deli,1,low\n";
-    let records = import(&file[..], None).with_departments(["produce".into()]);
-    let got: Vec<String> = records.map(shown).collect();
-    assert_eq!(got.len(), 3);
-    assert_eq!(got[1], "department deli 'Deli'");
 }
 
 proptest! {
@@ -638,4 +582,49 @@ fn recalls_are_read() {
             "line 5, item_id '1': line 2 has it already: change one of the two",
         ],
     );
+}
+
+/// Cases I1, I5, I6, I14, I15, I19, I20, I21 and I22 of the field, and their siblings.
+#[test]
+fn files_are_read_as_spreadsheets_write_them() {
+    let check = |file: &[u8], expected: &str| {
+        let last = import(file, None).last().map(shown).unwrap_or_default();
+        assert!(
+            last.contains(expected),
+            "{}: {last}",
+            String::from_utf8_lossy(file)
+        );
+    };
+    let row = |row: &str, expected| {
+        check(
+            format!("item_id,description,department,price,gtin\n{row}").as_bytes(),
+            expected,
+        )
+    };
+    check(
+        b"sep=;\ritem_id;description;department;price\r1;K\xe4se;x;1,09\r",
+        "'Käse' in x, 1.09",
+    );
+    check(
+        b"\xef\xbb\xbf\"Name\";\"Preis\"\r\nSofa;1.500",
+        "may mark thousands",
+    );
+    let wide = "\u{feff}sku\tname\tprice\r\n1\t牛奶\t2\r\n"
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes);
+    check(&Vec::from_iter(wide), "'牛奶' in other, 2.00");
+    check(b"name,price,Local tax group\nPen,1,A", "may be a tax");
+    row(
+        "AB 12 #3/Ö,Tee,x,\"$1,299.00\"",
+        "item AB 12 #3/Ö 'Tee' in x, 1299.00",
+    );
+    row(
+        "1,\"Candle\nhand made\",x,1,=\"036000291452\"",
+        "'Candle hand made' in x, 1.00 per Each, tax none, codes g:00036000291452",
+    );
+    row("1,A,x,£4.00", "write an amount");
+    row("1,A,x,1,1234567890123", "codes i:1234567890123");
+    row("1,A,x,1,0003600029145", "codes g:00036000291452");
+    row("1,A,x,1,36000291452", "codes g:00036000291452");
+    row(&format!("1,{}tail,x,1", "é".repeat(200)), "éé' in x");
 }

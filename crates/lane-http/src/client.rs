@@ -274,10 +274,24 @@ impl LaneClient {
         bytes: Vec<u8>,
         progress: &mut (dyn FnMut(u64) + Send),
     ) -> Result<serde_json::Value, ClientError> {
-        let path = match kind {
-            Some(kind) => format!("/v1/import?kind={kind}"),
-            None => "/v1/import".to_owned(),
-        };
+        self.import_with(
+            &Vec::from_iter(kind.map(|kind| ("kind", kind))),
+            bytes,
+            progress,
+        )
+        .await
+    }
+
+    /// The same with any of the options `kind`, `map` and `dry_run`.
+    pub async fn import_with(
+        &self,
+        options: &[(&str, &str)],
+        bytes: Vec<u8>,
+        progress: &mut (dyn FnMut(u64) + Send),
+    ) -> Result<serde_json::Value, ClientError> {
+        let url =
+            reqwest::Url::parse_with_params("http://lane", options).expect("a literal address");
+        let path = format!("/v1/import?{}", url.query().unwrap_or_default());
         let answer = send(self.request(Method::POST, &path).body(bytes)).await?;
         if !answer.status().is_success() {
             return Err(failed(answer).await);

@@ -8,8 +8,10 @@ use std::collections::BTreeSet;
 use std::io::{Cursor, Read};
 
 use axum::body::Bytes;
-use catalog::{DepartmentId, Import, ImportKind, ImportProblem, Record, Reference, Settings};
-use devices::Picture;
+use catalog::{
+    ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, Record, Reference,
+    Settings,
+};
 use flate2::read::MultiGzDecoder;
 use lane::vet;
 use lane::{Lane, LaneError, ProposeFailure};
@@ -27,10 +29,16 @@ const RECORDS_PER_CHANGE: usize = 500;
 /// Problems reported; more are only counted.
 const PROBLEMS_MAX: usize = 1000;
 /// The largest file once it is unpacked, so that a gzip bomb ends early.
-const UNPACKED_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
+const UNPACKED_BYTES_MAX: u64 = 512 * 1024 * 1024;
+/// The same for settings and promotions, which are read whole.
+const TEXT_BYTES_MAX: u64 = 8 * 1024 * 1024;
 
 /// A file to import.
+#[derive(Default)]
 pub struct ImportSource {
+    pub map: ColumnMap,
+    /// Only say what would change.
+    pub dry_run: bool,
     /// `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `promotions` or
     /// `settings`; by
     /// the header where it is left out.
@@ -41,7 +49,7 @@ pub struct ImportSource {
 }
 
 /// What became of a file.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 pub struct ImportReport {
     /// What the file held.
     pub kind: String,
@@ -55,6 +63,9 @@ pub struct ImportReport {
     /// Problems found, several of one row included, more than `problems` holds where there are very many.
     pub problem_count: u64,
     pub ignored_columns: Vec<String>,
+    /// How each column was read.
+    pub columns: Vec<ColumnUse>,
+    pub summary: ImportSummary,
     /// Letters in the names of items that receipts cannot show: no font on the lane's computer has them.
     pub missing_letters: String,
     #[serde(skip)]
@@ -65,14 +76,7 @@ impl ImportReport {
     pub(crate) fn new(kind: &str) -> ImportReport {
         ImportReport {
             kind: kind.to_owned(),
-            imported: 0,
-            version: 0,
-            problems: Vec::new(),
-            rows_left_out: 0,
-            problem_count: 0,
-            ignored_columns: Vec::new(),
-            missing_letters: String::new(),
-            last_left_out: None,
+            ..ImportReport::default()
         }
     }
 }
@@ -113,12 +117,26 @@ pub async fn import(
     }
 }
 
+/// Fails at its limit, where `Take` would end in the middle of a row.
+struct Bounded<R>(std::io::Take<R>);
+
+impl<R: Read> Read for Bounded<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        match self.0.limit() {
+            0 => Err(std::io::Error::other("it is too large once it is unpacked")),
+            _ => self.0.read(buffer),
+        }
+    }
+}
+
 /// The content of a file, unpacked where it is gzip.
 fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     let reader = Cursor::new(bytes.clone());
     match bytes.starts_with(&GZIP) {
-        true => Box::new(MultiGzDecoder::new(reader).take(UNPACKED_BYTES_MAX)),
+        true => Box::new(Bounded(
+            MultiGzDecoder::new(reader).take(UNPACKED_BYTES_MAX),
+        )),
         false => Box::new(reader),
     }
 }
@@ -129,27 +147,53 @@ async fn import_rows(
     kind: Option<ImportKind>,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let (currency, departments) = lane.read(|tables| {
+    let (currency, taxes) = lane.read(|tables| {
         let store = StoreView::new(tables);
-        Ok((store.settings().currency, store.departments()?))
+        Ok((store.settings().currency, store.taxes()?))
     })?;
-    let known = departments.into_iter().map(|department| department.id);
-    let random = lane.providers().random.clone();
-    let (mut rows, mut report) = open_rows(source, kind, currency, random, known);
+    let (rows, report) = open_rows(source, kind, currency, lane.providers().random.clone());
+    let kind = rows.kind();
+    // The next rows are read while the store agrees on these.
+    let (sender, mut batches) = tokio::sync::mpsc::channel(1);
+    let (reader, rows) = (lane.clone(), rows.with_taxes(taxes));
+    let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));
+    let mut done = ImportReport::default();
+    while let Some(records) = batches.recv().await {
+        let count = records
+            .iter()
+            .filter(|record| kind.is_some_and(|kind| kind.is(record)))
+            .count() as u64;
+        change(lane, source, records, &mut done).await?;
+        done.imported += count;
+        progress(done.imported);
+    }
+    let read = reading.await.map_err(std::io::Error::other)??;
+    Ok(ImportReport {
+        imported: done.imported,
+        version: done.version,
+        ..read
+    })
+}
+
+fn read_batches(
+    lane: &Lane,
+    mut rows: Import<Box<dyn Read + Send>>,
+    mut report: ImportReport,
+    batches: &tokio::sync::mpsc::Sender<Vec<Record>>,
+) -> Result<ImportReport, LaneError> {
     let mut letters = BTreeSet::new();
     loop {
-        let records = next_records(&mut rows, &mut report);
-        if records.is_empty() {
-            report.missing_letters = missing_letters(letters).await;
+        let records = lane.read(|tables| {
+            let store = StoreView::new(tables);
+            let records = next_records(|| rows.next_for(&store), &mut report);
+            store.check().map(|()| records)
+        })?;
+        letters.extend(records.iter().flat_map(foreign_letters));
+        if records.is_empty() || batches.blocking_send(records).is_err() {
+            report.missing_letters = devices::missing_letters(&String::from_iter(letters));
+            report.summary = rows.summary();
             return Ok(report);
         }
-        letters.extend(records.iter().flat_map(foreign_letters));
-        let kind = rows.kind();
-        let is_row = |record: &&Record| kind.is_some_and(|kind| kind.is(record));
-        let count = records.iter().filter(is_row).count() as u64;
-        change(lane, &source.author, records, &mut report).await?;
-        report.imported += count;
-        progress(report.imported);
     }
 }
 
@@ -162,33 +206,27 @@ fn foreign_letters(record: &Record) -> impl Iterator<Item = char> {
     name.chars().filter(|c| !c.is_ascii())
 }
 
-/// Those that receipts cannot show.
-async fn missing_letters(letters: BTreeSet<char>) -> String {
-    let letters = String::from_iter(letters);
-    // The first look at the fonts takes a moment.
-    let missing = tokio::task::spawn_blocking(move || devices::missing_letters(&letters));
-    missing.await.unwrap_or_default()
-}
-
 fn open_rows(
     source: &ImportSource,
     kind: Option<ImportKind>,
     currency: Currency,
     random: SharedRandom,
-    departments: impl Iterator<Item = DepartmentId>,
 ) -> (Import<Box<dyn Read + Send>>, ImportReport) {
     let map_pin = Box::new(move |pin: &str| pins::hash(pin, random.as_ref()));
-    let rows = Import::new(open(&source.bytes), kind, currency, map_pin);
-    let rows = rows.with_departments(departments);
+    let rows = Import::mapped(open(&source.bytes), kind, currency, map_pin, &source.map);
     let mut report = ImportReport::new(rows.kind().map_or("unknown", ImportKind::name));
     report.ignored_columns = rows.ignored_columns();
+    report.columns = rows.columns().to_vec();
     (rows, report)
 }
 
-fn next_records(rows: &mut Import<Box<dyn Read + Send>>, report: &mut ImportReport) -> Vec<Record> {
+fn next_records(
+    mut next: impl FnMut() -> Option<Result<Record, ImportProblem>>,
+    report: &mut ImportReport,
+) -> Vec<Record> {
     let mut records = Vec::with_capacity(RECORDS_PER_CHANGE);
     while records.len() < RECORDS_PER_CHANGE {
-        match rows.next() {
+        match next() {
             Some(Ok(record)) => records.push(record),
             Some(Err(problem)) => {
                 // All problems of a row come one after the other.
@@ -208,12 +246,15 @@ fn next_records(rows: &mut Import<Box<dyn Read + Send>>, report: &mut ImportRepo
 
 async fn change(
     lane: &Lane,
-    author: &str,
+    source: &ImportSource,
     records: Vec<Record>,
     report: &mut ImportReport,
 ) -> Result<(), ImportError> {
+    if source.dry_run {
+        return Ok(());
+    }
     let command = Proposal::Reference {
-        author: author.to_owned(),
+        author: source.author.clone(),
         records,
     };
     match lane.propose(&command).await {
@@ -237,8 +278,11 @@ async fn change(
 
 fn read_text(source: &ImportSource) -> Result<String, ImportError> {
     let mut text = String::new();
-    open(&source.bytes).read_to_string(&mut text)?;
-    Ok(text)
+    Bounded(open(&source.bytes).take(TEXT_BYTES_MAX)).read_to_string(&mut text)?;
+    match text.trim().is_empty() {
+        true => Err(std::io::Error::other("it is empty, so nothing was changed").into()),
+        false => Ok(text),
+    }
 }
 
 /// A promotion file takes effect whole or not at all.
@@ -250,7 +294,7 @@ async fn import_promotions(
     let (text, mut report) = read_promotions(source, currency)?;
     if let Some(text) = text {
         let records = vec![Record::Promotions(text)];
-        change(lane, &source.author, records, &mut report).await?;
+        change(lane, source, records, &mut report).await?;
         report.imported = 1;
     }
     Ok(report)
@@ -284,31 +328,28 @@ fn read_promotions(
 }
 
 async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportReport, ImportError> {
-    let settings = read_settings(source)?;
-    let mut report = ImportReport::new("settings");
+    let old = lane.read(|tables| Ok(StoreView::new(tables).settings()))?;
+    let (settings, summary) = read_settings(&old, &read_text(source)?)?;
+    let mut report = ImportReport {
+        summary,
+        ..ImportReport::new("settings")
+    };
     let records = vec![Record::Settings(settings)];
-    change(lane, &source.author, records, &mut report).await?;
+    change(lane, source, records, &mut report).await?;
     report.imported = 1;
     Ok(report)
 }
 
-fn read_settings(source: &ImportSource) -> Result<Settings, ImportError> {
-    let text = read_text(source)?;
-    let mut settings: Settings =
-        toml::from_str(&text).map_err(|error| ImportError::Settings(error.to_string()))?;
-    // Of any size and colours in a file, as it is printed in the store. What is no picture is told below.
-    if let Ok(logo) = Picture::from_base64(&settings.receipt_logo) {
-        settings.receipt_logo = logo.to_base64();
-    }
+fn read_settings(old: &Settings, text: &str) -> Result<(Settings, ImportSummary), ImportError> {
+    let (settings, summary) = vet::merged_settings(old, text).map_err(ImportError::Settings)?;
     match vet::unsound(&settings) {
         Some(wrong) => Err(ImportError::Settings(wrong)),
-        None => Ok(settings),
+        None => Ok((settings, summary)),
     }
 }
 
 /// Reads a whole file where there is no lane, for head office to publish: `report.imported` says how
-/// many rows. A department that items name on the way is left out, because a store may know it by a
-/// better name.
+/// many rows. Each store merges them with what it holds.
 pub fn read_records(
     source: &ImportSource,
     currency: Currency,
@@ -323,24 +364,21 @@ pub fn read_records(
         Some("settings") => {
             let mut report = ImportReport::new("settings");
             report.imported = 1;
-            return Ok((vec![Record::Settings(read_settings(source)?)], report));
+            let text = read_text(source)?;
+            read_settings(&Settings::default(), &text)?;
+            return Ok((vec![Record::SomeSettings(text)], report));
         }
         Some(name) => Some(rows_called(name)?),
         None => None,
     };
-    let (mut rows, mut report) = open_rows(source, kind, currency, random, std::iter::empty());
+    let (mut rows, mut report) = open_rows(source, kind, currency, random);
     let mut all = Vec::new();
     loop {
-        let mut records = next_records(&mut rows, &mut report);
+        let mut records = next_records(|| rows.next_row(), &mut report);
         if records.is_empty() {
             return Ok((all, report));
         }
-        let kind = rows.kind();
-        let is_row = |record: &&Record| kind.is_some_and(|kind| kind.is(record));
-        report.imported += records.iter().filter(is_row).count() as u64;
-        if kind == Some(ImportKind::Items) {
-            records.retain(|record| !matches!(record, Record::Department(_)));
-        }
+        report.imported += records.len() as u64;
         all.append(&mut records);
     }
 }

@@ -551,6 +551,12 @@ async fn invite(State(local): Shared, Author(author): Author) -> Result<Json<Inv
 
 #[derive(Deserialize, JsonSchema)]
 struct ImportQuery {
+    /// Only say what would change.
+    #[serde(default)]
+    dry_run: bool,
+    /// What columns mean, as a JSON object such as `{"Preis": "price"}`; an empty field leaves a column out.
+    #[serde(default)]
+    map: Option<String>,
     /// What the file holds. The header says it if this is left out.
     #[serde(default)]
     #[schemars(schema_with = "import_kinds")]
@@ -586,7 +592,13 @@ async fn import(
     Query(query): Query<ImportQuery>,
     body: Bytes,
 ) -> Result<ImportLines, Failure> {
+    let map = serde_json::from_str(query.map.as_deref().unwrap_or("{}")).map_err(|error| {
+        let message = format!("The map is no JSON object of columns and fields: {error}.");
+        Failure(StatusCode::BAD_REQUEST, Problem::Unavailable { message })
+    })?;
     let source = ImportSource {
+        map,
+        dry_run: query.dry_run,
         kind: query.kind,
         author,
         bytes: body,

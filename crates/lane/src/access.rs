@@ -238,12 +238,15 @@ impl Lane {
 
 fn scope_of(record: &Record) -> TokenScope {
     match record {
-        Record::Item(_) | Record::Department(_) | Record::Tax(_) | Record::Recall(_) => {
-            TokenScope::Catalog
-        }
+        Record::Item(_)
+        | Record::Department(_)
+        | Record::Tax(_)
+        | Record::Recall(_)
+        | Record::Stock { .. }
+        | Record::Row(_) => TokenScope::Catalog,
         Record::Customer(_) => TokenScope::Customers,
         Record::Employee(_) => TokenScope::Employees,
         Record::Promotions(_) => TokenScope::Promotions,
-        Record::Settings(_) => TokenScope::Settings,
+        Record::Settings(_) | Record::SomeSettings(_) => TokenScope::Settings,
     }
 }

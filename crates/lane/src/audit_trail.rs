@@ -105,6 +105,12 @@ fn of_records(records: &[Record], store: &StoreView<'_>) -> Result<Vec<AuditedCh
             Record::Recall(new) => {
                 diff.record("recall", &new.item.0, store.recall(&new.item).as_ref(), new)
             }
+            Record::Stock { item, milli } => {
+                if let Some(old) = store.stock_known(item)? {
+                    diff.record("stock in thousandths of", &item.0, Some(&old), milli);
+                }
+            }
+            Record::Row(_) | Record::SomeSettings(_) => {}
             Record::Settings(new) => diff.values("setting", &json!(*store.settings()), &json!(new)),
             Record::Promotions(new) => {
                 let old = store.promotions_at(store.version())?;

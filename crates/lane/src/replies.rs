@@ -79,8 +79,11 @@ impl Lane {
                 price,
             } => self.add_item(&code, description, &price).await,
             Query::Invite => self.invitation().await,
-            Query::SetUp { .. } | Query::Join { .. } => {
-                Err(unavailable("This lane belongs to a store already."))
+            Query::SetUp { .. }
+            | Query::Join { .. }
+            | Query::GoodsFiles
+            | Query::ImportGoods { .. } => {
+                Err(unavailable("Only a register's own window can ask that."))
             }
             Query::Prove { employee, pin } => {
                 let proved = self.prove(&employee, &pin, Role::Cashier).await?;
@@ -131,7 +134,7 @@ impl Lane {
     }
 
     /// Who is signed in, if they may do what a role may.
-    pub(crate) fn needs(&self, role: Role) -> Result<Cashier, Problem> {
+    pub fn needs(&self, role: Role) -> Result<Cashier, Problem> {
         match self.working().cashier {
             None => Err(self.refusal(Refusal::NotSignedIn)),
             Some(cashier) if cashier.role < role => {

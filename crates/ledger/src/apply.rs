@@ -428,6 +428,9 @@ impl Rules<'_, '_> {
             Record::Employee(e) => self.put(Table::Employee, e.id.0.as_bytes(), e),
             Record::Customer(customer) => self.customer(customer),
             Record::Promotions(text) => self.promotions(text, version),
+            Record::Stock { item, milli } => self.put(Table::Stock, item.0.as_bytes(), milli),
+            // A lane merges these before it proposes, because reading them depends on the release.
+            Record::Row(_) | Record::SomeSettings(_) => Ok(()),
             Record::Recall(recall) => self.recall(recall),
             Record::Settings(settings) => self.put(Table::Settings, SETTINGS, settings),
         }

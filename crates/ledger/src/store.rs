@@ -183,6 +183,10 @@ impl<'a> StoreView<'a> {
         self.list(Table::Department)
     }
 
+    pub fn taxes(&self) -> Result<Vec<TaxCategory>, TableError> {
+        self.list(Table::Tax)
+    }
+
     pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>, TableError> {
         row(self.tables, Table::Invitation, &id.to_be_bytes())
     }

@@ -4,6 +4,7 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use catalog::{ColumnMap, ColumnUse, ImportSummary};
 use clap::Args;
 use devices::Picture;
 use serde_json::Value;
@@ -12,6 +13,8 @@ use crate::report::{Exit, Report};
 
 /// Problems printed for a person; `--json` has them all.
 const PROBLEMS_SHOWN: usize = 20;
+/// From this many changed records on, a person at a terminal is asked first.
+const LARGE: u64 = 100;
 /// The setting that may name a file.
 const LOGO: &str = "receipt_logo";
 
@@ -25,6 +28,15 @@ pub struct ImportArgs {
     /// file's header or name].
     #[arg(long)]
     pub kind: Option<String>,
+    /// Say what would change, and change nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// What the columns mean (TOML). If the file is not there, a proposal is written to it and nothing is imported.
+    #[arg(long, value_name = "FILE")]
+    pub map: Option<PathBuf>,
+    /// Do not ask before many records change or any loses something.
+    #[arg(long)]
+    pub yes: bool,
     #[command(flatten)]
     pub author: super::access::AuthorArgs,
 }
@@ -32,25 +44,123 @@ pub struct ImportArgs {
 pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     let bytes = content(&args.file)?;
     let kind = args.kind.clone().or_else(|| kind_by_name(&args.file));
-    let mut meter = Meter::default();
-    let report = super::runtime()?.block_on(async {
-        let client = args.author.client(&args.dir).await?;
-        let mut progress = |done| meter.show(done);
-        anyhow::Ok(client.import(kind.as_deref(), bytes, &mut progress).await?)
-    });
-    meter.clear();
-    let report = report?;
+    let to_propose = args.map.as_deref().filter(|file| !file.exists());
+    let map = serde_json::to_string(&read_map(args.map.as_deref().filter(|file| file.exists()))?)?;
+    let runtime = super::runtime()?;
+    let client = runtime.block_on(args.author.client(&args.dir))?;
+    let send = |dry_run: bool| {
+        let mut options = vec![
+            ("map", map.as_str()),
+            ("dry_run", if dry_run { "true" } else { "false" }),
+        ];
+        options.extend(kind.as_deref().map(|kind| ("kind", kind)));
+        let mut meter = Meter::default();
+        let report = runtime
+            .block_on(client.import_with(&options, bytes.clone(), &mut |done| meter.show(done)));
+        meter.clear();
+        report
+    };
+    let dry_run = args.dry_run || to_propose.is_some();
+    if !dry_run && !args.yes && std::io::stdin().is_terminal() {
+        confirm(&args.file, &send(true)?)?;
+    }
+    let report = send(dry_run)?;
+    let mut text = describe(
+        &args.file,
+        &report,
+        if dry_run {
+            "would take effect"
+        } else {
+            "took effect"
+        },
+    );
+    if let Some(file) = to_propose {
+        text += &propose_map(file, &report)?;
+    }
     let count = report["problem_count"].as_u64().unwrap_or(0);
     let mut json = report.clone();
     json["ok"] = Value::Bool(count == 0);
     Ok(Report {
-        text: describe(&args.file, &report, "took effect"),
+        text,
         json,
         exit: match count {
             0 => Exit::Done,
             _ => Exit::RowsLeftOut,
         },
     })
+}
+
+fn summary_of(report: &Value) -> ImportSummary {
+    serde_json::from_value(report["summary"].clone()).unwrap_or_default()
+}
+
+fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
+    let summary = summary_of(preview);
+    if summary.changed >= LARGE || !summary.losses.is_empty() {
+        eprint!(
+            "{}\nGo ahead? [y/N] ",
+            describe(file, preview, "would take effect")
+        );
+        let mut answer = String::new();
+        std::io::stdin().read_line(&mut answer)?;
+        anyhow::ensure!(answer.starts_with(['y', 'Y']), "nothing was imported");
+    }
+    Ok(())
+}
+
+pub fn read_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
+    let Some(file) = file else {
+        return Ok(ColumnMap::new());
+    };
+    let read = || anyhow::Ok(toml::from_str(&std::fs::read_to_string(file)?)?);
+    read().with_context(|| format!("the map {} cannot be read", file.display()))
+}
+
+/// Writes how the columns were read, to be corrected and kept.
+fn propose_map(file: &Path, report: &Value) -> anyhow::Result<String> {
+    let mut columns: Vec<ColumnUse> = serde_json::from_value(report["columns"].clone())?;
+    let mut seen = std::collections::BTreeSet::new();
+    columns.retain(|used| seen.insert(used.column.clone()));
+    let mut map = "# Column = field: item_id, description, price, gtin, department, tax, stock … Empty leaves it out.\n".to_owned();
+    for ColumnUse {
+        column,
+        field,
+        example,
+    } in columns
+    {
+        map += &format!("{} = \"{field}\"  # {example}\n", Value::from(column));
+    }
+    std::fs::write(file, &map).with_context(|| format!("{} cannot be written", file.display()))?;
+    Ok(format!(
+        "\n\n{map}\nThis is now in {}. Correct it, then run the same command again.",
+        file.display()
+    ))
+}
+
+fn summary_text(summary: &ImportSummary) -> String {
+    let ImportSummary {
+        new,
+        changed,
+        unchanged,
+        ..
+    } = summary;
+    let counts = (changed + unchanged > 0)
+        .then(|| format!("\n{new} new, {changed} changed, {unchanged} unchanged."));
+    let changes = summary
+        .changes
+        .iter()
+        .map(|(field, count)| format!("\n  {field}: changed in {count}"));
+    let losses = summary
+        .losses
+        .iter()
+        .map(|(field, count)| format!("\n  {field}: CLEARED in {count}"));
+    let notes = summary.notes.iter().map(|note| format!("\n{note}"));
+    counts
+        .into_iter()
+        .chain(changes)
+        .chain(losses)
+        .chain(notes)
+        .collect()
 }
 
 /// A file as it is imported: in settings, a logo that is named as a file beside them stands in its place.
@@ -115,6 +225,7 @@ pub fn describe(file: &Path, report: &Value, done: &str) -> String {
         _ if report["imported"] == 0 => format!("{}: nothing {done}.", file.display()),
         _ => format!("{}: {what} {done}.", file.display()),
     };
+    text += &summary_text(&summary_of(report));
     if let Some(ignored) = report["ignored_columns"].as_array()
         && !ignored.is_empty()
     {

@@ -10,6 +10,7 @@ use crate::production::{LaneOptions, RunningLane, log_to_files, start_lane};
 use crate::report::Report;
 
 mod first_run;
+mod goods;
 mod supervisor;
 mod window_server;
 

@@ -566,6 +566,10 @@ impl Inside {
                 false => Err(missing("This lane has no printer.")),
             },
             Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
+            Query::GoodsFiles => Ok(QueryReply::GoodsFiles(vec![
+                "/media/stick/goods.csv".to_owned(),
+            ])),
+            Query::ImportGoods { .. } => Ok(QueryReply::Goods(Box::default())),
             Query::PrintElsewhere => {
                 if let Some(printer) = &mut self.printer {
                     printer.waiting = 0;

@@ -295,6 +295,14 @@ fn answer_list(model: &mut Model, list: &Listing, text: &str) {
     if is_barcode(text) && list.of != ListOf::Customers {
         return over_panel(model);
     }
+    if let Ok(number @ 1..) = text.parse::<usize>()
+        && !list.of.is_search()
+    {
+        return match number <= list.rows.len() {
+            true => pick(model, number - 1),
+            false => over_panel(model),
+        };
+    }
     let chosen = list.rows.get(list.chosen).map(|row| row.pick.clone());
     match (&list.of, chosen) {
         // What is typed may be a code after all: only where it is none, the goods of that name are meant.
@@ -472,6 +480,24 @@ fn pick_row(model: &mut Model, pick: Pick, quantity: Option<String>) {
         }
         Pick::Receipt(receipt) => await_answer(model, Query::Receipt { receipt }),
         Pick::Approve { id, about } => open_form(model, Purpose::Vouch { id, about }),
+        Pick::Goods(query) => {
+            close_panels(model);
+            lists::open_list(model, ListOf::Goods, *query);
+        }
+        Pick::Among(rows) => super::open(
+            model,
+            Panel::List(Listing {
+                rows,
+                ..Listing::new(ListOf::Goods)
+            }),
+        ),
+        Pick::Read(text) => super::open(
+            model,
+            Panel::Text {
+                title: "do-import",
+                text,
+            },
+        ),
         Pick::Do(action) => pressed(model, action),
     }
 }

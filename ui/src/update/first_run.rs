@@ -5,8 +5,9 @@ use catalog::{Employee, Language};
 use sale::Command;
 
 use super::{close_panels, open_form, send, tell};
+use crate::commands::Action;
 use crate::form::{Form, Purpose};
-use crate::model::{Model, Opening};
+use crate::model::{Job, Model, Opening};
 use crate::panel::Panel;
 
 /// Where a sales tax is added to prices, and its rate depends on the place.
@@ -19,6 +20,7 @@ pub(super) fn begin(model: &mut Model, kind: FirstRun) {
         language: Language::default(),
         form: None,
         pin: None,
+        has_file: false,
     });
     welcome(model);
 }
@@ -79,7 +81,7 @@ pub(super) fn keep(model: &mut Model, form: &Form, query: &Query) {
         opening.pin = Some(pin.clone());
     }
     let mut form = form.clone();
-    form.values.pop();
+    opening.has_file = form.values.pop().is_some_and(|goods| goods == "file");
     opening.form = Some(form);
 }
 
@@ -104,12 +106,26 @@ pub(super) fn joined(model: &mut Model) {
 pub(super) fn done(model: &mut Model, employee: &catalog::EmployeeId) {
     let opening = model.opening.take();
     close_panels(model);
-    if let Some(pin) = opening.and_then(|opening| opening.pin) {
+    if let Some(Opening {
+        pin: Some(pin),
+        has_file,
+        ..
+    }) = opening
+    {
         let command = Command::SignIn {
             employee: employee.clone(),
             pin,
         };
         send(model, command);
+        if has_file {
+            super::queue(
+                model,
+                Job::Press {
+                    action: Action::ImportGoods,
+                    typed: String::new(),
+                },
+            );
+        }
         tell(
             model,
             "told-your-number",

@@ -40,6 +40,7 @@ pub(super) fn act(model: &mut Model, action: Action) {
         Action::Approvals => lists::approvals(model),
         Action::State => lists::state(model),
         Action::Invite => await_answer(model, Query::Invite),
+        Action::ImportGoods => lists::open_list(model, ListOf::Goods, Query::GoodsFiles),
         Action::NameItem => name_item(model),
         Action::Why => lists::open_list(model, ListOf::Why, Query::Why),
         Action::Exceptions => lists::open_list(model, ListOf::Exceptions, Query::Exceptions),

@@ -54,31 +54,55 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
             let holds = total(holds, model.language());
             tell(model, "told-gift-card", &[("holds", &holds)], "");
         }
-        Ok(QueryReply::Printing) => tell(model, "told-printing", &[], "told-printing-hint"),
-        Ok(QueryReply::Emailing(to)) => tell(model, "told-emailing", &[("address", &to)], ""),
-        Ok(QueryReply::Sent(where_to)) => notify(model, NoticeKind::Info, &where_to, ""),
-        Ok(QueryReply::Asked(asked)) => {
+        Ok(reply) => outcome(model, ticket, reply),
+    }
+}
+
+/// What became of something that the lane was asked to do.
+fn outcome(model: &mut Model, ticket: Ticket, reply: QueryReply) {
+    match reply {
+        QueryReply::GoodsFiles(files) => {
+            let rows = super::goods::file_rows(model, &files);
+            fill_list(model, ticket, rows, |_, row| row);
+        }
+        QueryReply::Goods(goods) if goods.dry_run => {
+            let rows = super::goods::preview_rows(model, &goods);
+            fill_list(model, ticket, rows, |_, row| row);
+        }
+        QueryReply::Goods(goods) => {
+            drop_list(model, ticket);
+            tell(
+                model,
+                "told-imported",
+                &[("count", &goods.items.to_string())],
+                "",
+            );
+        }
+        QueryReply::Printing => tell(model, "told-printing", &[], "told-printing-hint"),
+        QueryReply::Emailing(to) => tell(model, "told-emailing", &[("address", &to)], ""),
+        QueryReply::Sent(where_to) => notify(model, NoticeKind::Info, &where_to, ""),
+        QueryReply::Asked(asked) => {
             if let Some(pending) = &mut model.pending {
                 pending.id = Some(asked.id);
             }
         }
-        Ok(QueryReply::Approved) => tell(model, "told-approved", &[], ""),
-        Ok(QueryReply::Invited {
+        QueryReply::Approved => tell(model, "told-approved", &[], ""),
+        QueryReply::Invited {
             code,
             valid_minutes,
-        }) => {
+        } => {
             let minutes = valid_minutes.to_string();
             let about = fill(model.language(), "invited", &[("count", &minutes)]);
             open(model, Panel::Code { code, about });
         }
-        Ok(QueryReply::SetUp { employee }) => first_run::done(model, &employee),
-        Ok(QueryReply::Joined) => first_run::joined(model),
-        Ok(QueryReply::Added) => sell_named(model),
-        Ok(QueryReply::Proved(_)) => {
+        QueryReply::SetUp { employee } => first_run::done(model, &employee),
+        QueryReply::Joined => first_run::joined(model),
+        QueryReply::Added => sell_named(model),
+        QueryReply::Proved(_) => {
             model.locked = false;
             model.entry.clear();
         }
-        Ok(QueryReply::Receipt(_) | QueryReply::Price(_) | QueryReply::Report(_)) => {}
+        _ => {}
     }
 }
 

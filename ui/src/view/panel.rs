@@ -333,6 +333,22 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &Listing) {
         return;
     }
     let fit = (body.height() / ROW_HEIGHT).floor().max(1.0) as usize;
+    if list.rows.len() > fit {
+        let keys;
+        (body, keys) = split_right(body, ROW_HEIGHT);
+        let (up, down) = if fit < 6 {
+            (Action::Up, Action::Down)
+        } else {
+            (Action::PageUp, Action::PageDown)
+        };
+        for (place, action) in grid(keys, 1, 2).zip([up, down]) {
+            let row = crate::commands::info(action);
+            let name = c.say(row.text);
+            if c.icon_button(place, name, row.icon) {
+                c.out.push(Message::Do(action));
+            }
+        }
+    }
     let first = list.chosen.saturating_sub(fit - 1);
     for (i, row) in list.rows.iter().enumerate().skip(first).take(fit) {
         let top = body.top() + (i - first) as f32 * ROW_HEIGHT;

@@ -142,6 +142,8 @@ const QUERIES_BY_HAND: &[(&str, &str)] = &[
         "add-item",
         "777 <Enter> !NameItem Honey <Enter> 4.50 <Enter>",
     ),
+    ("goods-files", "!ImportGoods"),
+    ("import-goods", "!ImportGoods <Enter>"),
     ("invite", "!Invite"),
     ("set-up", FIRST_SHOP),
     (

@@ -1,341 +1,309 @@
-//! The header of a file: which column means what, and the cells of a row by their meaning.
+//! The header of a file: which column means what.
 
 use std::io::Read;
 
-use super::rows::{Row, Rows};
-use super::{ImportKind, ImportProblem};
+use super::rows::Rows;
+use super::text::cell_text;
+use super::{ColumnMap, ImportKind, ImportProblem};
 
-/// The most characters of a text cell.
-const TEXT_CHARS_MAX: usize = 200;
-/// The most characters of a cell that an error message shows.
-const SHOWN_CHARS_MAX: usize = 60;
+/// Each field of an item, then the other names that files give it, the best first. `*` stands for any ending.
+/// IMPORTING.md says what the fields mean.
+const ITEMS: &[&str] = &[
+    "item_id product_id sku variant_sku custom_sku default_code internal_reference item_number item_no item_code \
+     product_code artikelnummer art_nr référence referencia",
+    "gtin upc ean barcode variant_barcode gtin_upc* ean13 ean_13 isbn strichcode code_barres código_de_barras",
+    "description name item_name product_name title item product bezeichnung artikel nom désignation nombre",
+    "department reporting_category category categories type product_category* categ_id* pos_categ* warengruppe \
+     kategorie catégorie rayon categoría",
+    "price regular_price variant_price retail_price list_price lst_price sales_price selling_price unit_price \
+     default_price preis verkaufspreis vk prix prix_de_vente precio",
+    "tax tax_name tax_class taxes taxes_id* customer_taxes* sales_taxes* outlet_tax* vat vat_rate tax_rate mwst \
+     mwst_satz ust tva iva",
+    "sold_by unit_and_precision unit_of_measure uom_id* unit einheit",
+    "brand brand_name brands vendor marke marque marca",
+    "stock current_quantity* variant_inventory_qty inventory_quantity in_stock* qty_available quantity_on_hand \
+     on_hand qty quantity inventory_* bestand",
+    "other_id token system_id id",
+    "group handle url_handle",
+    "option variation_name option1_value option2_value option3_value option_1_value option_2_value option_3_value \
+     variant_option_one_value variant_option_two_value variant_option_three_value variant_values",
+    "taxable variant_taxable charge_tax tax_status",
+    "weighed sold_by_weight to_weight to_weigh_with_scale",
+    "alcohol contains_alcohol",
+    "tax_flag",
+    "archived",
+    "parent",
+    "row_type",
+    "plu",
+    "codes",
+    "product_type",
+    "package_size",
+    "price_per_kg",
+    "price_per_lb",
+    "age_min",
+    "deposit",
+    "open_price",
+    "ask_serial",
+    "not_returnable",
+    "linked",
+    "kit",
+    "choose",
+    "tare",
+    "floor",
+    "gift_card",
+    "attributes",
+    "fee",
+    "is_deposit",
+    "by_lot",
+];
+const CUSTOMERS: &[&str] = &[
+    "customer_id",
+    "name",
+    "tier",
+    "phone",
+    "email e_mail",
+    "on_account",
+    "groups",
+    "contracts",
+    "employee",
+    "birthday",
+    "exemption",
+    "exempt_until",
+    "note",
+    "consent",
+];
+/// Fields that several columns may fill.
+const MANY: [&str; 3] = ["gtin", "option", "tax_flag"];
+/// A column with one of these words is never left out unless a map says so, or another one gives the tax.
+const TAX_WORDS: [&str; 11] = [
+    "tax",
+    "taxes",
+    "taxed",
+    "vat",
+    "gst",
+    "mwst",
+    "steuer",
+    "steuersatz",
+    "tva",
+    "iva",
+    "btw",
+];
 
-/// A column: its name here, and every name that a file may give it. If a file has two of them, the first in
-/// this list counts.
-type Column = (&'static str, &'static [&'static str]);
-
-const ITEMS: &[Column] = &[
-    ("item_id", &["item_id", "product_id", "sku"]),
-    ("gtin", &["gtin", "upc", "ean", "barcode"]),
-    ("plu", &["plu"]),
-    ("codes", &["codes"]),
-    ("description", &["description"]),
-    ("product_type", &["product_type"]),
-    ("brand", &["brand"]),
-    ("package_size", &["package_size"]),
-    ("department", &["department"]),
-    ("price", &["price", "regular_price"]),
-    ("price_per_kg", &["price_per_kg"]),
-    ("price_per_lb", &["price_per_lb"]),
-    ("sold_by", &["sold_by"]),
-    ("tax", &["tax"]),
-    ("age_min", &["age_min"]),
-    ("deposit", &["deposit"]),
-    ("open_price", &["open_price"]),
-    ("ask_serial", &["ask_serial"]),
-    ("not_returnable", &["not_returnable"]),
-    ("linked", &["linked"]),
-    ("kit", &["kit"]),
-    ("choose", &["choose"]),
-    ("tare", &["tare"]),
-    ("floor", &["floor"]),
-    ("gift_card", &["gift_card"]),
-    ("attributes", &["attributes"]),
-    ("fee", &["fee"]),
-    ("is_deposit", &["is_deposit"]),
-    ("by_lot", &["by_lot"]),
-];
-const DEPARTMENTS: &[Column] = &[("department_id", &["department_id"]), ("name", &["name"])];
-const TAXES: &[Column] = &[
-    ("tax_id", &["tax_id"]),
-    ("name", &["name"]),
-    ("rate", &["rate"]),
-    ("included", &["included"]),
-    ("parts", &["parts"]),
-];
-const EMPLOYEES: &[Column] = &[
-    ("employee_id", &["employee_id"]),
-    ("name", &["name"]),
-    ("role", &["role"]),
-    ("pin", &["pin"]),
-    ("left", &["left"]),
-];
-const CUSTOMERS: &[Column] = &[
-    ("customer_id", &["customer_id"]),
-    ("name", &["name"]),
-    ("tier", &["tier"]),
-    ("phone", &["phone"]),
-    ("email", &["email", "e-mail"]),
-    ("on_account", &["on_account"]),
-    ("groups", &["groups"]),
-    ("contracts", &["contracts"]),
-    ("employee", &["employee"]),
-    ("birthday", &["birthday"]),
-    ("exemption", &["exemption"]),
-    ("exempt_until", &["exempt_until"]),
-    ("note", &["note"]),
-    ("consent", &["consent"]),
-];
-
-const RECALLS: &[Column] = &[
-    ("item_id", &["item_id", "product_id", "sku"]),
-    ("recalled_lots", &["recalled_lots"]),
-    ("reason", &["reason"]),
-];
-
-fn columns(kind: ImportKind) -> &'static [Column] {
+fn columns(kind: ImportKind) -> &'static [&'static str] {
     match kind {
         ImportKind::Items => ITEMS,
-        ImportKind::Departments => DEPARTMENTS,
-        ImportKind::Taxes => TAXES,
-        ImportKind::Employees => EMPLOYEES,
+        ImportKind::Departments => &["department_id", "name"],
+        ImportKind::Taxes => &["tax_id", "name", "rate", "included", "parts"],
+        ImportKind::Employees => &["employee_id", "name", "role", "pin", "left"],
         ImportKind::Customers => CUSTOMERS,
-        ImportKind::Recalls => RECALLS,
+        ImportKind::Recalls => &["item_id product_id sku", "recalled_lots", "reason"],
     }
 }
 
-/// What a file must have: one column of each group.
-fn required(kind: ImportKind) -> &'static [&'static [&'static str]] {
-    match kind {
-        ImportKind::Items => &[
-            &["item_id"],
-            &["description", "product_type"],
-            &["department"],
-            &["price", "price_per_kg", "price_per_lb"],
-        ],
-        ImportKind::Departments => &[&["department_id"]],
-        ImportKind::Taxes => &[&["tax_id"], &["rate"]],
-        ImportKind::Employees => &[&["employee_id"], &["name"], &["role"], &["pin"]],
-        ImportKind::Customers => &[&["customer_id"], &["name"]],
-        ImportKind::Recalls => &[&["item_id"], &["recalled_lots"], &["reason"]],
-    }
+fn fields(kind: ImportKind) -> impl Iterator<Item = &'static str> {
+    columns(kind)
+        .iter()
+        .filter_map(|names| names.split(' ').next())
 }
 
 pub(super) struct Header {
     pub kind: ImportKind,
     /// The columns as the file names them.
-    names: Vec<String>,
-    /// The place of each of the kind's columns, in the order of `columns`.
-    places: Vec<Option<usize>>,
+    pub names: Vec<String>,
+    /// What each of them means.
+    pub fields: Vec<Option<&'static str>>,
+    /// Whether another system wrote the file. Its empty cells have that system's meanings.
+    pub is_foreign: bool,
+    /// Why no row can be read.
+    pub problem: Option<ImportProblem>,
 }
 
 impl Header {
-    /// Reads the first row. Cells may be divided by commas, semicolons or tabs.
-    pub fn read<R: Read>(
-        rows: &mut Rows<R>,
-        kind: Option<ImportKind>,
-    ) -> Result<Header, ImportProblem> {
-        if let Some(line) = rows.peek() {
-            rows.delimiter = delimiter(line);
+    /// Reads the first row. Cells may be divided by commas, semicolons, tabs or bars.
+    pub fn read<R: Read>(rows: &mut Rows<R>, kind: Option<ImportKind>, map: &ColumnMap) -> Header {
+        while rows.peek().is_some_and(|line| line.trim_ascii().is_empty()) {
+            rows.line();
         }
-        let Some(row) = rows.next() else {
-            return Err(unusable(1, "the file is empty", kind));
+        match rows.peek().unwrap_or_default() {
+            &[b's', b'e', b'p', b'=', stated, ..] | &[b'"', b's', b'e', b'p', b'=', stated, ..] => {
+                rows.line();
+                rows.delimiter = stated;
+            }
+            line => rows.delimiter = delimiter(line),
+        }
+        let row = rows
+            .next()
+            .unwrap_or_else(|| Err(unusable(1, "the file is empty", kind)));
+        let names: Vec<String> = row
+            .iter()
+            .flat_map(|row| &row.cells)
+            .map(|cell| cell_text(cell))
+            .collect();
+        let fitting = ImportKind::ALL
+            .into_iter()
+            .find(|kind| Header::guess(*kind, &names, map).lacks().is_none());
+        let kind = kind.or(fitting);
+        let mut header = Header::guess(kind.unwrap_or(ImportKind::Items), &names, map);
+        header.problem = match row {
+            Ok(row) => header.fault(map).map(|why| unusable(row.line, &why, kind)),
+            Err(problem) => Some(problem),
         };
-        let row = row?;
-        let Ok(names) = row.cells.iter().map(|cell| name(cell)).collect() else {
-            return Err(unusable(
-                row.line,
-                "the first line is not UTF-8 text: save the file as CSV in UTF-8",
-                kind,
-            ));
-        };
-        let names: Vec<String> = names;
-        let kind = match kind {
-            Some(kind) => kind,
-            None => ImportKind::ALL
+        header
+    }
+
+    fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
+        let mut plain: Vec<String> = names.iter().map(|name| plain_name(name)).collect();
+        let has = |wanted: &str| plain.iter().any(|name| name == wanted);
+        let is_foreign = !has("item_id") && !has("department");
+        let (has_name, has_parents) = (
+            ["name", "item_name", "product_name", "title"]
                 .into_iter()
-                .find(|kind| Header::places(*kind, &names).is_ok())
-                .ok_or_else(|| unusable(row.line, "the columns are not understood", None))?,
-        };
-        let places =
-            Header::places(kind, &names).map_err(|why| unusable(row.line, &why, Some(kind)))?;
-        Ok(Header {
+                .any(has),
+            has("parent"),
+        );
+        for (plain, name) in plain.iter_mut().zip(names) {
+            match plain.as_str() {
+                _ if map.contains_key(name) => plain.clear(),
+                // Beside a name, a description is the text of a web page.
+                "description" if has_name => plain.clear(),
+                "type" if has_parents => *plain = "row_type".to_owned(),
+                "in_stock" if name.ends_with('?') => plain.clear(),
+                "inventory_tracker" | "inventory_policy" => plain.clear(),
+                _ if name.starts_with("Tax - ") => *plain = "tax_flag".to_owned(),
+                // Loyverse names the store.
+                _ if name.starts_with("Price [") => *plain = "selling_price".to_owned(),
+                _ => {}
+            }
+        }
+        let mut meant: Vec<_> = names
+            .iter()
+            .map(|name| {
+                map.get(name)
+                    .and_then(|wanted| fields(kind).find(|field| field == wanted))
+            })
+            .collect();
+        for (field, aliases) in fields(kind).zip(columns(kind)) {
+            for alias in aliases.split(' ') {
+                for (place, name) in plain.iter().enumerate() {
+                    let fits = alias
+                        .strip_suffix('*')
+                        .map_or(name == alias, |start| name.starts_with(start));
+                    if fits
+                        && meant[place].is_none()
+                        && (MANY.contains(&field) || !meant.contains(&Some(field)))
+                    {
+                        meant[place] = Some(field);
+                    }
+                }
+            }
+        }
+        Header {
             kind,
-            names,
-            places,
-        })
+            names: names.to_vec(),
+            fields: meant,
+            is_foreign,
+            problem: None,
+        }
     }
 
-    fn places(kind: ImportKind, names: &[String]) -> Result<Vec<Option<usize>>, String> {
-        let place = |aliases: &[&str]| {
-            aliases
-                .iter()
-                .find_map(|alias| names.iter().position(|name| name == alias))
+    pub fn place(&self, field: &str) -> Option<usize> {
+        self.fields.iter().position(|meant| *meant == Some(field))
+    }
+
+    /// The columns without which a row of this kind says nothing.
+    fn lacks(&self) -> Option<&'static str> {
+        let has = |field| self.place(field).is_some();
+        let needed: &[&str] = match self.kind {
+            ImportKind::Items if self.fields.iter().flatten().count() < 2 => {
+                return Some("item_id, description or price");
+            }
+            ImportKind::Items if has("gtin") || (has("description") && has("price")) => &[],
+            ImportKind::Items => &["item_id"],
+            ImportKind::Departments => &["department_id"],
+            ImportKind::Taxes => &["tax_id", "rate"],
+            ImportKind::Employees => &["employee_id"],
+            ImportKind::Customers => &["customer_id"],
+            ImportKind::Recalls => &["item_id", "recalled_lots", "reason"],
         };
-        for (_, aliases) in columns(kind) {
-            if let Some(twice) = aliases
-                .iter()
-                .find(|alias| names.iter().filter(|name| name == *alias).count() > 1)
-            {
-                return Err(format!("the column {twice} is there twice"));
-            }
-        }
-        let known = columns(kind);
-        for group in required(kind) {
-            let there = |field: &&str| known.iter().any(|(f, a)| f == field && place(a).is_some());
-            if !group.iter().any(there) {
-                return Err(format!("there is no column {}", group.join(" or ")));
-            }
-        }
-        Ok(known.iter().map(|(_, aliases)| place(aliases)).collect())
+        needed.iter().copied().find(|field| !has(field))
     }
 
-    pub fn ignored(&self) -> Vec<String> {
-        let ignored = |(place, _): &(usize, &String)| !self.places.contains(&Some(*place));
-        let names = self.names.iter().enumerate().filter(ignored);
-        names.map(|(_, name)| name.clone()).collect()
-    }
-
-    /// The cells of a row; a problem where their number does not fit the header.
-    pub fn cells<'a>(&'a self, row: &'a Row) -> Result<Cells<'a>, ImportProblem> {
-        let (has, wants) = (row.cells.len(), self.names.len());
-        let more_is_empty = row.cells.iter().skip(wants).all(Vec::is_empty);
-        if has < wants || !more_is_empty {
-            return Err(ImportProblem::of_row(
-                row.line,
-                format!(
-                    "the row has {has} cells and the header {wants}: is a comma missing, or not in quotes?"
-                ),
+    fn fault(&self, map: &ColumnMap) -> Option<String> {
+        if let Some(field) = map
+            .values()
+            .find(|wanted| !wanted.is_empty() && !fields(self.kind).any(|field| field == *wanted))
+        {
+            return Some(format!(
+                "the map names the field {field}, which there is not"
             ));
         }
-        Ok(Cells {
-            row: row.line,
-            header: self,
-            cells: &row.cells,
-        })
+        if let Some(field) = self.lacks() {
+            return Some(format!(
+                "the columns are not understood: there is none for {field}"
+            ));
+        }
+        let wants_tax = self.kind == ImportKind::Items
+            && !self
+                .fields
+                .iter()
+                .flatten()
+                .any(|field| field.starts_with("tax"));
+        self.names
+            .iter()
+            .zip(&self.fields)
+            .find_map(|(name, field)| match field {
+                Some(field)
+                    if !MANY.contains(field)
+                        && (self.names.iter().filter(|other| *other == name).count() > 1
+                            || self
+                                .fields
+                                .iter()
+                                .flatten()
+                                .filter(|other| *other == field)
+                                .count()
+                                > 1) =>
+                {
+                    Some(format!("the column {field} is there twice"))
+                }
+                None if wants_tax
+                    && !map.contains_key(name)
+                    && plain_name(name)
+                        .split('_')
+                        .any(|word| TAX_WORDS.contains(&word)) =>
+                {
+                    Some(format!(
+                        "the column '{name}' may be a tax: map it to tax, or to nothing"
+                    ))
+                }
+                _ => None,
+            })
     }
 }
 
 fn delimiter(line: &[u8]) -> u8 {
-    let has = |delimiter: u8| line.contains(&delimiter);
-    match (has(b','), has(b';'), has(b'\t')) {
-        (false, true, _) => b';',
-        (false, false, true) => b'\t',
-        _ => b',',
-    }
+    let unquoted = line.split(|b| *b == b'"').step_by(2).flatten();
+    let count = |delimiter: &u8| unquoted.clone().filter(|b| *b == delimiter).count();
+    (*b"|\t;,").into_iter().max_by_key(count).unwrap_or(b',')
 }
 
 /// A column's name as it is compared: `Price per kg` is `price_per_kg`.
-fn name(cell: &[u8]) -> Result<String, std::str::Utf8Error> {
-    let text = std::str::from_utf8(cell)?;
-    let text = text.trim_start_matches('\u{feff}').trim();
-    Ok(text.to_lowercase().replace([' ', '-'], "_"))
+fn plain_name(name: &str) -> String {
+    super::words::slug(name).replace('-', "_")
 }
 
-/// The problem of a header, with the columns that would be understood.
+/// The problem of a header, with the fields that there are.
 fn unusable(row: u64, why: &str, kind: Option<ImportKind>) -> ImportProblem {
-    let kinds = match kind {
-        Some(kind) => vec![kind],
-        None => ImportKind::ALL.to_vec(),
-    };
-    let understood: Vec<String> = kinds
+    let kinds = ImportKind::ALL
         .into_iter()
-        .map(|kind| {
-            let names = columns(kind).iter().map(|(_, names)| names.join("/"));
-            format!("for {kind}: {}", names.collect::<Vec<_>>().join(", "))
-        })
+        .filter(|of| kind.is_none_or(|kind| kind == *of));
+    let known: Vec<String> = kinds
+        .map(|kind| format!("for {kind}: {}", Vec::from_iter(fields(kind)).join(", ")))
         .collect();
+    let known = known.join("; ");
     ImportProblem::of_row(
         row,
         format!(
-            "{why}. The first line must name the columns; understood are {}",
-            understood.join("; ")
+            "{why}. Name the columns in the first line, or say what they mean with --map FILE. Fields {known}"
         ),
     )
-}
-
-/// The cells of one row, by the names of `columns`.
-pub(super) struct Cells<'a> {
-    pub row: u64,
-    header: &'a Header,
-    cells: &'a [Vec<u8>],
-}
-
-impl<'a> Cells<'a> {
-    fn place(&self, field: &str) -> Option<usize> {
-        let at = columns(self.header.kind)
-            .iter()
-            .position(|(name, _)| *name == field);
-        at.and_then(|at| self.header.places[at])
-    }
-
-    /// The text of a column without the space around it; empty where the file has no such column.
-    pub fn text(&self, field: &str) -> Result<&'a str, ImportProblem> {
-        let Some(place) = self.place(field) else {
-            return Ok("");
-        };
-        let text = std::str::from_utf8(&self.cells[place])
-            .map_err(|_| self.problem(field, "it is not UTF-8 text: save the file as UTF-8"))?
-            .trim();
-        if text.chars().any(char::is_control) {
-            return Err(self.problem(field, "it has a line break or another control character"));
-        }
-        if text.chars().count() > TEXT_CHARS_MAX {
-            return Err(self.problem(
-                field,
-                format!("it is longer than {TEXT_CHARS_MAX} characters"),
-            ));
-        }
-        Ok(text)
-    }
-
-    /// The same where it must not be empty.
-    pub fn needed(&self, field: &str) -> Result<&'a str, ImportProblem> {
-        match self.text(field)? {
-            "" => Err(self.problem(field, "it is empty")),
-            text => Ok(text),
-        }
-    }
-
-    /// Whether a column says yes; no where it is empty.
-    pub fn yes(&self, field: &str) -> Result<bool, ImportProblem> {
-        match self.text(field)?.to_lowercase().as_str() {
-            "" | "no" | "false" => Ok(false),
-            "yes" | "true" => Ok(true),
-            _ => Err(self.problem(field, "write yes or no")),
-        }
-    }
-
-    /// The entries of a column, at most `most`, separated by `;`. `why` is the problem if `read` fails.
-    pub fn list<T>(
-        &self,
-        field: &str,
-        most: usize,
-        why: &str,
-        read: impl Fn(&str) -> Option<T>,
-    ) -> Result<Vec<T>, ImportProblem> {
-        let texts = self.text(field)?.split(';').map(str::trim);
-        let read: Option<Vec<T>> = texts.filter(|text| !text.is_empty()).map(read).collect();
-        match read {
-            Some(list) if list.len() <= most => Ok(list),
-            Some(_) => Err(self.problem(field, format!("write at most {most}"))),
-            None => Err(self.problem(field, why)),
-        }
-    }
-
-    /// A problem with this column of this row.
-    pub fn problem(&self, field: &str, message: impl Into<String>) -> ImportProblem {
-        let place = self.place(field);
-        let column = place.map_or(field, |place| &self.header.names[place]);
-        let value = place.map_or(String::new(), |place| self.shown(place));
-        ImportProblem {
-            row: self.row,
-            column: Some(column.to_owned()),
-            value,
-            message: message.into(),
-        }
-    }
-
-    /// The part of a cell that an error message may show. In a file of employees no cell with a digit is shown,
-    /// whatever its column: where a comma is missing, the PIN is in another column.
-    fn shown(&self, place: usize) -> String {
-        let text = String::from_utf8_lossy(&self.cells[place]);
-        let secret = self.header.kind == ImportKind::Employees
-            && text.chars().any(|c| !c.is_alphabetic() && c != ' ');
-        if secret {
-            return String::new();
-        }
-        let printable = text.trim().chars().filter(|c| !c.is_control());
-        printable.take(SHOWN_CHARS_MAX).collect()
-    }
 }

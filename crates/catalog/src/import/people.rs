@@ -1,14 +1,10 @@
 //! Rows that are employees and customers.
 
-use super::header::Cells;
-use super::{ImportProblem, MapPin, Problems, Seen, both};
+use super::RowPatch;
+use super::{ImportProblem, Problems, Seen, both};
 use crate::{Customer, CustomerField, CustomerId, Employee, EmployeeId, ItemCode, Record, Role};
 
-pub(super) fn employee(
-    cells: &Cells<'_>,
-    seen: &mut Seen,
-    map_pin: &mut MapPin,
-) -> Result<Vec<Record>, Problems> {
+pub(super) fn employee(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
     let role = cells
         .needed("role")
         .and_then(|role| match role.to_lowercase().as_str() {
@@ -17,19 +13,10 @@ pub(super) fn employee(
             "manager" => Ok(Role::Manager),
             _ => Err(cells.problem("role", "write cashier, supervisor or manager")),
         });
-    let pin = cells.needed("pin").and_then(|pin| {
-        let why = "a PIN has 4 to 8 digits and nothing else";
-        Employee::may_have_pin(pin)
-            .then_some(pin)
-            .ok_or_else(|| cells.problem("pin", why))
-    });
-    let left = cells
-        .text("left")
-        .and_then(|text| match text.to_lowercase().as_str() {
-            "" | "no" | "false" => Ok(false),
-            "yes" | "true" => Ok(true),
-            _ => Err(cells.problem("left", "write yes or no")),
-        });
+    let pin = cells
+        .needed("pin")
+        .map_err(|_| cells.problem("pin", "a PIN has 4 to 8 digits and nothing else"));
+    let left = cells.yes("left");
     let named = both(id(cells, "employee_id"), cells.needed("name"));
     let ((id, name), (role, (pin, left))) = both(named, both(role, both(pin, left)))?;
     seen.note(cells, &[("employee_id", id.clone())])?;
@@ -37,12 +24,12 @@ pub(super) fn employee(
         id: EmployeeId(id),
         name: name.to_owned(),
         role,
-        pin_hash: map_pin(pin),
+        pin_hash: pin.to_owned(),
         left,
     })])
 }
 
-pub(super) fn customer(cells: &Cells<'_>, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
+pub(super) fn customer(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
     let mut customer = Customer::new(CustomerId(String::new()));
     let mut told: Result<(), Problems> = Ok(());
     for field in CustomerField::ALL {
@@ -59,7 +46,7 @@ pub(super) fn customer(cells: &Cells<'_>, seen: &mut Seen) -> Result<Vec<Record>
 }
 
 /// An id must be easy to type and fit on a card, like an internal code.
-fn id(cells: &Cells<'_>, field: &str) -> Result<String, ImportProblem> {
+fn id(cells: &RowPatch, field: &str) -> Result<String, ImportProblem> {
     let text = cells.needed(field)?;
     match ItemCode::parse_internal(text) {
         Ok(_) => Ok(text.to_owned()),

@@ -2,7 +2,7 @@
 
 use money::{Currency, Money, Rate, Unit};
 
-use super::header::Cells;
+use super::RowPatch;
 use super::selling::selling;
 use super::words::{nice, size, slug};
 use super::{ImportProblem, Problems, Seen, both};
@@ -16,7 +16,7 @@ pub(super) const NO_TAX: &str = "none";
 
 /// An item, after its department and tax where it is the first in the file to name them.
 pub(super) fn item(
-    cells: &Cells<'_>,
+    cells: &RowPatch,
     currency: Currency,
     seen: &mut Seen,
 ) -> Result<Vec<Record>, Problems> {
@@ -71,11 +71,32 @@ pub(super) fn item(
     Ok(with_what_it_names(item, department, seen))
 }
 
-fn own_number<'a>(cells: &Cells<'a>) -> Result<&'a str, ImportProblem> {
-    let text = cells.needed("item_id")?;
-    match ItemCode::parse_internal(text) {
-        Ok(_) => Ok(text),
-        Err(_) => Err(cells.problem("item_id", "write at most 48 letters, digits and dashes")),
+/// An item's own number may have any letters: a scan is first looked up exactly as it is.
+pub(super) fn is_item_number(text: &str) -> bool {
+    (1..=crate::code::INTERNAL_CHARS_MAX).contains(&text.chars().count()) && !is_rounded(text)
+}
+
+/// Whether a spreadsheet has written a long number as `4.00638E+12`.
+fn is_rounded(text: &str) -> bool {
+    text.to_uppercase().contains("E+") && text.replace(',', ".").parse::<f64>().is_ok()
+}
+
+const ROUNDED: &str =
+    "a spreadsheet has rounded this number: format the column as text and export it again";
+
+fn own_number(cells: &RowPatch) -> Result<&str, ImportProblem> {
+    match cells.needed("item_id")? {
+        text if is_item_number(text) => Ok(text),
+        text if is_rounded(text) => Err(cells.problem("item_id", ROUNDED)),
+        _ => Err(cells.problem("item_id", "write at most 48 characters")),
+    }
+}
+
+/// A code as the store keeps it.
+pub(super) fn any_code(text: &str) -> Result<ItemCode, CodeError> {
+    match text.strip_prefix("i:").filter(|own| is_item_number(own)) {
+        Some(own) => Ok(ItemCode::Internal(own.to_owned())),
+        None => ItemCode::parse(text),
     }
 }
 
@@ -87,7 +108,7 @@ struct Priced {
     deposit: Option<Money>,
 }
 
-fn priced(cells: &Cells<'_>, open_price: bool, currency: Currency) -> Result<Priced, Problems> {
+fn priced(cells: &RowPatch, open_price: bool, currency: Currency) -> Result<Priced, Problems> {
     let costs = both(price(cells, currency), deposit(cells, currency));
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
@@ -108,7 +129,7 @@ fn priced(cells: &Cells<'_>, open_price: bool, currency: Currency) -> Result<Pri
 }
 
 /// The least that the item may cost.
-fn floor(cells: &Cells<'_>, price: Money, currency: Currency) -> Result<Option<Money>, Problems> {
+fn floor(cells: &RowPatch, price: Money, currency: Currency) -> Result<Option<Money>, Problems> {
     let floor = match cells.text("floor")? {
         "" => return Ok(None),
         text => Money::parse(text, currency).ok(),
@@ -140,7 +161,7 @@ fn with_what_it_names(item: Item, department: Department, seen: &mut Seen) -> Ve
     records
 }
 
-fn department_named(cells: &Cells<'_>) -> Result<Department, ImportProblem> {
+fn department_named(cells: &RowPatch) -> Result<Department, ImportProblem> {
     let text = cells.needed("department")?;
     named(text).ok_or_else(|| cells.problem("department", "it has no letter or digit"))
 }
@@ -154,7 +175,7 @@ fn named(text: &str) -> Option<Department> {
 }
 
 /// The description, or one made of type, brand and size.
-fn description(cells: &Cells<'_>) -> Result<String, ImportProblem> {
+fn description(cells: &RowPatch) -> Result<String, ImportProblem> {
     let stated = cells.text("description")?;
     if !stated.is_empty() {
         return Ok(stated.to_owned());
@@ -176,23 +197,26 @@ fn description(cells: &Cells<'_>) -> Result<String, ImportProblem> {
 }
 
 /// Every code of the row with its column.
-fn codes(cells: &Cells<'_>) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
+fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
     type Parse = fn(&str) -> Result<ItemCode, CodeError>;
     let columns: [(&'static str, Parse); 3] = [
-        ("gtin", |text| crate::Gtin::parse(text).map(ItemCode::Gtin)),
+        ("gtin", any_code),
         ("plu", ItemCode::parse_plu),
-        ("codes", ItemCode::parse),
+        ("codes", any_code),
     ];
     let mut codes: Result<Vec<(&'static str, ItemCode)>, Problems> = Ok(Vec::new());
     for (field, parse) in columns {
-        let parsed = cells.text(field).and_then(|texts| {
-            let texts = texts.split(';').map(str::trim);
-            let codes = texts.filter(|text| !text.is_empty()).map(|text| {
-                let code = parse(text).map_err(|e| cells.problem(field, advice(field, &e)))?;
+        let texts = cells
+            .get(field)
+            .split(';')
+            .map(str::trim)
+            .filter(|text| !text.is_empty());
+        let parsed: Result<Vec<_>, ImportProblem> = texts
+            .map(|text| {
+                let code = parse(text).map_err(|e| cells.problem(field, advice(&e)))?;
                 Ok((field, code))
-            });
-            codes.collect::<Result<Vec<_>, ImportProblem>>()
-        });
+            })
+            .collect();
         codes = both(codes, parsed).map(|(mut known, more)| {
             for (field, code) in more {
                 if !known.iter().any(|(_, other)| *other == code) {
@@ -206,29 +230,28 @@ fn codes(cells: &Cells<'_>) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
 }
 
 /// What to do about a wrong code in a file; a cashier would be told to scan it again.
-fn advice(field: &str, error: &CodeError) -> String {
+fn advice(error: &CodeError) -> String {
     match error {
         CodeError::WrongCheckDigit { text, expected } => {
-            format!("the check digit of {text} does not match: it would be {expected}")
+            format!("the check digit of {text} does not match: it would be {expected}. If the label is so, write i:{text}")
         }
         CodeError::NotAPlu(_) => {
             "PLU codes run from 3000 to 4999, with an 8 or a 9 in front for some: write other short codes into the column codes".to_owned()
         }
-        _ if field == "gtin" => {
-            "a GTIN has 8, 12, 13 or 14 digits: did a spreadsheet take the zeros in front away?".to_owned()
-        }
+        CodeError::NotACode(text) if is_rounded(text) => ROUNDED.to_owned(),
         _ => "write codes like 4006381333931, 4011, HAM-2 or e:12345, several divided by ;".to_owned(),
     }
 }
 
 /// The column with the price, the price, and the unit that it is for.
 fn price(
-    cells: &Cells<'_>,
+    cells: &RowPatch,
     currency: Currency,
 ) -> Result<(&'static str, Money, Unit), ImportProblem> {
-    let stated = match cells.text("sold_by")?.to_lowercase().as_str() {
+    let unit = slug(cells.text("sold_by")?);
+    let stated = match unit.split('-').next().unwrap_or_default() {
         "" => None,
-        "each" | "ea" | "piece" => Some(Unit::Each),
+        "each" | "ea" | "piece" | "pcs" | "unit" | "units" | "stück" | "stk" => Some(Unit::Each),
         "kg" | "kilogram" => Some(Unit::Kilogram),
         "lb" | "pound" => Some(Unit::Pound),
         _ => return Err(cells.problem("sold_by", "write each, kg or lb")),
@@ -258,19 +281,29 @@ fn price(
 }
 
 /// An amount that is not negative.
-fn amount(cells: &Cells<'_>, field: &str, currency: Currency) -> Result<Money, ImportProblem> {
+fn amount(cells: &RowPatch, field: &str, currency: Currency) -> Result<Money, ImportProblem> {
     let wrong = |_| {
         let message = format!("write an amount such as 12.34, as {currency} has it");
         cells.problem(field, message)
     };
     let amount = Money::parse(cells.text(field)?, currency).map_err(wrong)?;
+    let decimals = cells
+        .get(field)
+        .split_once('.')
+        .map(|(_, decimals)| decimals.len());
+    if decimals == Some(3) && currency.minor_digits() < 3 {
+        return Err(cells.problem(
+            field,
+            "the point may mark thousands: write it without one, or with two decimals",
+        ));
+    }
     if amount.is_negative() {
         return Err(cells.problem(field, "it is below zero"));
     }
     Ok(amount)
 }
 
-fn age_min(cells: &Cells<'_>) -> Result<Option<u8>, ImportProblem> {
+fn age_min(cells: &RowPatch) -> Result<Option<u8>, ImportProblem> {
     match cells.text("age_min")? {
         "" | "0" => Ok(None),
         text => match text.parse() {
@@ -280,7 +313,7 @@ fn age_min(cells: &Cells<'_>) -> Result<Option<u8>, ImportProblem> {
     }
 }
 
-fn deposit(cells: &Cells<'_>, currency: Currency) -> Result<Option<Money>, ImportProblem> {
+fn deposit(cells: &RowPatch, currency: Currency) -> Result<Option<Money>, ImportProblem> {
     if cells.text("deposit")?.is_empty() {
         return Ok(None);
     }
@@ -288,7 +321,7 @@ fn deposit(cells: &Cells<'_>, currency: Currency) -> Result<Option<Money>, Impor
     Ok(Some(deposit).filter(|deposit| !deposit.is_zero()))
 }
 
-pub(super) fn department(cells: &Cells<'_>, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
+pub(super) fn department(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
     let field = "department_id";
     let department = cells.needed(field).and_then(|text| {
         named(text).ok_or_else(|| cells.problem(field, "it has no letter or digit"))
@@ -303,12 +336,8 @@ pub(super) fn department(cells: &Cells<'_>, seen: &mut Seen) -> Result<Vec<Recor
 
 /// Goods that must not be sold: an item and its lots divided by `;`, or `*` for all of it. A row
 /// without lots lifts the item's recall.
-pub(super) fn recall(cells: &Cells<'_>, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
-    let numbered = cells.needed("item_id").and_then(|id| {
-        let own = ItemCode::parse_internal(id);
-        own.map(|own| (id, own))
-            .map_err(|_| cells.problem("item_id", "write the item's own number"))
-    });
+pub(super) fn recall(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
+    let numbered = own_number(cells).map(|id| (id, ItemCode::Internal(id.to_owned())));
     let told = both(cells.text("recalled_lots"), cells.text("reason"));
     let ((id, own), (text, reason)) = both(numbered, told)?;
     let lots: Vec<String> = text

@@ -13,7 +13,7 @@ use super::ImportProblem;
 /// The longest line read, in bytes.
 const LINE_BYTES_MAX: usize = 64 * 1024;
 /// The most lines that one row may span inside quotes.
-const ROW_LINES_MAX: usize = 16;
+const ROW_LINES_MAX: usize = 500;
 
 /// One row: its cells, not yet known to be UTF-8.
 #[derive(Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub(super) struct Row {
 }
 
 /// A line without its end, or what was wrong with it.
-struct Line {
+pub(super) struct Line {
     number: u64,
     text: Result<Vec<u8>, String>,
 }
@@ -59,7 +59,7 @@ impl<R: Read> Rows<R> {
         self.ahead.front()?.text.as_deref().ok()
     }
 
-    fn line(&mut self) -> Option<Line> {
+    pub fn line(&mut self) -> Option<Line> {
         self.ahead.pop_front().or_else(|| self.read_line())
     }
 
@@ -139,7 +139,7 @@ impl<R: Read> Rows<R> {
                 }
                 Err(Quotes::Open) => {}
             }
-            let next = (taken.len() + 1 < ROW_LINES_MAX)
+            let next = (taken.len() + 1 < ROW_LINES_MAX && text.len() < LINE_BYTES_MAX)
                 .then(|| self.line())
                 .flatten();
             let Some(next) = next else {

@@ -7,14 +7,14 @@ use std::collections::BTreeSet;
 
 use money::{Quantity, Unit};
 
-use super::header::Cells;
+use super::RowPatch;
 use super::{ImportProblem, Problems, both};
-use crate::{Attributes, ItemCode, ItemId, KitChoice, KitPart, Selling};
+use crate::{Attributes, ItemId, KitChoice, KitPart, Selling};
 
 /// The heaviest packaging, in grams.
 const TARE_GRAMS_MAX: i64 = 100_000;
 
-pub(super) fn selling(cells: &Cells<'_>) -> Result<Selling, Problems> {
+pub(super) fn selling(cells: &RowPatch) -> Result<Selling, Problems> {
     let asked = both(
         cells.yes("open_price"),
         both(cells.yes("ask_serial"), cells.yes("gift_card")),
@@ -51,17 +51,15 @@ pub(super) fn selling(cells: &Cells<'_>) -> Result<Selling, Problems> {
 }
 
 fn item(text: &str) -> Option<ItemId> {
-    ItemCode::parse_internal(text)
-        .is_ok()
-        .then(|| ItemId::from(text))
+    super::reference::is_item_number(text).then(|| ItemId::from(text))
 }
 
-fn linked(cells: &Cells<'_>) -> Result<Vec<ItemId>, ImportProblem> {
+fn linked(cells: &RowPatch) -> Result<Vec<ItemId>, ImportProblem> {
     let why = "write item numbers divided by ;";
     cells.list("linked", Selling::PARTS_MAX, why, item)
 }
 
-fn kit(cells: &Cells<'_>) -> Result<Vec<KitPart>, ImportProblem> {
+fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
     let why = "write parts like: 4711 x 2; 4712 x 0.5";
     cells.list("kit", Selling::PARTS_MAX, why, |text| {
         let (id, much) = text.rsplit_once(" x ").unwrap_or((text, "1"));
@@ -74,7 +72,7 @@ fn kit(cells: &Cells<'_>) -> Result<Vec<KitPart>, ImportProblem> {
     })
 }
 
-fn choices(cells: &Cells<'_>) -> Result<Vec<KitChoice>, ImportProblem> {
+fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
     let why = "write choices like: 6 of 4801 4802 4803; 1 of 4901 4902";
     let choices = cells.list("choose", Selling::PARTS_MAX, why, |text| {
         let (pieces, of) = text.split_once(" of ")?;
@@ -92,7 +90,7 @@ fn choices(cells: &Cells<'_>) -> Result<Vec<KitChoice>, ImportProblem> {
     }
 }
 
-fn tare(cells: &Cells<'_>) -> Result<i64, ImportProblem> {
+fn tare(cells: &RowPatch) -> Result<i64, ImportProblem> {
     match cells.text("tare")? {
         "" => Ok(0),
         text => match text.parse() {
@@ -102,7 +100,7 @@ fn tare(cells: &Cells<'_>) -> Result<i64, ImportProblem> {
     }
 }
 
-fn attributes(cells: &Cells<'_>) -> Result<Attributes, ImportProblem> {
+fn attributes(cells: &RowPatch) -> Result<Attributes, ImportProblem> {
     let read = Attributes::parse(cells.text("attributes")?);
     read.ok_or_else(|| {
         let most = Attributes::COUNT_MAX;

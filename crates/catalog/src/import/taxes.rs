@@ -6,7 +6,7 @@
 
 use money::{Currency, Money, Rate};
 
-use super::header::Cells;
+use super::RowPatch;
 use super::reference::NO_TAX;
 use super::words::{nice, slug};
 use super::{ImportProblem, Problems, Seen, both};
@@ -18,7 +18,7 @@ const PARTS_MAX: usize = 10;
 const HOLIDAYS_MAX: usize = 20;
 
 pub(super) fn tax(
-    cells: &Cells<'_>,
+    cells: &RowPatch,
     currency: Currency,
     seen: &mut Seen,
 ) -> Result<Vec<Record>, Problems> {
@@ -61,7 +61,7 @@ fn rate(text: &str) -> Option<Rate> {
     Rate::parse_percent(text.trim_end_matches('%')).ok()
 }
 
-fn parts(cells: &Cells<'_>, currency: Currency) -> Result<Vec<TaxPart>, ImportProblem> {
+fn parts(cells: &RowPatch, currency: Currency) -> Result<Vec<TaxPart>, ImportProblem> {
     let why = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
     cells.list("parts", PARTS_MAX, why, |text| part(text, currency))
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use catalog::Reference;
+use catalog::{Merger, Record, Reference};
 use consensus::Consensus;
 use ledger::{Entry, Outcome, Proposal, StoreId, StoreView, TableError};
 use providers::Providers;
@@ -127,20 +127,7 @@ impl Published for CommittedHere {
     }
 
     async fn take(&self, after: u64, publication: HqPublication) -> Result<(), CommittedError> {
-        let currency = self.read(|store| Ok(store.settings().currency))?;
-        let mut records = Vec::with_capacity(publication.records.len());
-        let mut left_out = Vec::new();
-        for (sent, place) in publication.records.iter().zip(1..) {
-            match sent.record() {
-                Ok(record) => match vet::unusable(&record, currency) {
-                    None => records.push(record),
-                    Some(reason) => left_out.push(reason),
-                },
-                Err(error) => left_out.push(format!(
-                    "Record {place} cannot be read ({error}): it is of a later release, or damaged."
-                )),
-            }
-        }
+        let (records, left_out) = self.read(|store| usable_records(&publication, store))?;
         let command = Proposal::Publish {
             number: publication.number,
             after,
@@ -179,4 +166,38 @@ fn leadership(consensus: &Consensus) -> (watch::Receiver<bool>, watch::Receiver<
         }
     });
     (lead, applied)
+}
+
+/// A publication merged with what the store holds, and why the rest of it is left out.
+fn usable_records(
+    publication: &HqPublication,
+    store: &StoreView<'_>,
+) -> Result<(Vec<Record>, Vec<String>), TableError> {
+    let (settings, mut merger) = (store.settings(), Merger::new(store.taxes()?));
+    let (mut records, mut left_out) = (Vec::new(), Vec::new());
+    for (sent, place) in publication.records.iter().zip(1..) {
+        let merged = match sent.record() {
+            Ok(Record::Row(row)) => merger.records(*row, Some(store)).map_err(|problems| {
+                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+            }),
+            Ok(Record::SomeSettings(text)) => vet::merged_settings(&settings, &text)
+                .map(|(merged, _)| vec![Record::Settings(merged)]),
+            Ok(record) => Ok(vec![record]),
+            Err(error) => Err(format!(
+                "Record {place} cannot be read ({error}): it is of a later release, or damaged."
+            )),
+        };
+        match merged {
+            Ok(merged) => match merged
+                .iter()
+                .find_map(|record| vet::unusable(record, settings.currency))
+            {
+                None => records.extend(merged),
+                Some(reason) => left_out.push(reason),
+            },
+            Err(reason) => left_out.push(reason),
+        }
+    }
+    store.check()?;
+    Ok((records, left_out))
 }

@@ -60,6 +60,23 @@ pub fn card_data(record: &Record) -> Option<String> {
 /// The longest logo, as it stands in settings: more than any picture that fits paper takes.
 const LOGO_CHARS_MAX: usize = 24_000;
 
+/// The store's settings with those that a file names.
+pub fn merged_settings(
+    old: &Settings,
+    text: &str,
+) -> Result<(Settings, catalog::ImportSummary), String> {
+    // Read as settings first, for errors that name their line.
+    let named = toml::from_str::<Settings>(text).and_then(|_| toml::from_str(text));
+    let mut named: serde_json::Map<_, _> = named.map_err(|error| error.to_string())?;
+    // A file's logo has any size and colours; the store keeps it as it is printed.
+    if let Some(serde_json::Value::String(logo)) = named.get_mut("receipt_logo")
+        && let Ok(picture) = Picture::from_base64(logo)
+    {
+        *logo = picture.to_base64();
+    }
+    catalog::merge_settings(old, named).map_err(|error| error.to_string())
+}
+
 /// What is wrong with settings.
 pub fn unsound(settings: &Settings) -> Option<String> {
     if jiff::tz::TimeZone::get(&settings.time_zone).is_err() {

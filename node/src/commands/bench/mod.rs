@@ -1,6 +1,7 @@
 //! `lanemesh bench`: measures this machine, each figure beside a baseline of the same run.
 
 mod failover;
+mod import;
 mod pending;
 mod promotions;
 mod sale;
@@ -21,6 +22,8 @@ use ui::BenchUiArgs;
 pub enum BenchCommand {
     /// The time from the leader's death to the next committed fact, again and again.
     Failover(BenchFailoverArgs),
+    /// A large catalog into three lanes that go on selling.
+    Import(import::BenchImportArgs),
     /// How long baskets of real size take to price, against books of 10 to 10,000 promotions.
     Promotions(BenchPromotionsArgs),
     /// The pure core of a register: from a scan to the priced basket, and commands a second.
@@ -35,6 +38,7 @@ pub fn run(command: BenchCommand) -> anyhow::Result<Report> {
     match command {
         BenchCommand::Failover(args) => super::runtime()?.block_on(failover::run(&args)),
         BenchCommand::Promotions(args) => promotions::run(&args),
+        BenchCommand::Import(args) => super::runtime()?.block_on(import::run(&args)),
         BenchCommand::Sale(args) => sale::run(&args),
         BenchCommand::Store(args) => super::runtime()?.block_on(store::run(&args)),
         BenchCommand::Ui(args) => ui::run(&args),

@@ -20,7 +20,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
 
-use crate::commands::import::{content, describe, kind_by_name};
+use crate::commands::import::{content, describe, kind_by_name, read_map};
 use crate::production::SystemRandom;
 use crate::report::{Exit, Report};
 
@@ -59,6 +59,9 @@ pub struct PublishArgs {
     /// The currency of prices [default: that of a settings file before them, or USD].
     #[arg(long)]
     pub currency: Option<Currency>,
+    /// What columns mean, as for `lanemesh import`.
+    #[arg(long, value_name = "FILE")]
+    pub map: Option<PathBuf>,
     /// Who publishes, for people.
     #[arg(long, default_value = "head office")]
     pub author: String,
@@ -67,10 +70,15 @@ pub struct PublishArgs {
 pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
     let stores = stores(&args.store)?;
     let (records, reports) = read(args)?;
-    if let Some(reason) = records.iter().find_map(lane::vet::card_data) {
+    if let Some(reason) = records.iter().flatten().find_map(lane::vet::card_data) {
         anyhow::bail!(reason);
     }
-    let parts = cut(&records)?;
+    // Each file by itself, so that its rows are merged with what the files before it said.
+    let parts = records
+        .iter()
+        .map(|file| cut(file))
+        .collect::<anyhow::Result<Vec<_>>>()?
+        .concat();
     let count = parts.len();
     let office = HeadOffice::new(&args.office)?;
     let mut numbers: Vec<u64> = Vec::new();
@@ -124,19 +132,24 @@ fn stores(ids: &[String]) -> anyhow::Result<Option<Vec<StoreId>>> {
     Ok((!parsed.is_empty()).then_some(parsed))
 }
 
-/// The records of all files, in order.
-fn read(args: &PublishArgs) -> anyhow::Result<(Vec<Record>, Vec<ImportReport>)> {
+/// The records of each file, in order.
+fn read(args: &PublishArgs) -> anyhow::Result<(Vec<Vec<Record>>, Vec<ImportReport>)> {
     let mut currency = args.currency.unwrap_or(Settings::default().currency);
     let (mut records, mut reports) = (Vec::new(), Vec::new());
     for file in &args.files {
-        let (mut found, report) = read_file(args, file, currency)
+        let (found, report) = read_file(args, file, currency)
             .with_context(|| format!("nothing was published, because of {}", file.display()))?;
         for record in &found {
-            if let (Record::Settings(settings), None) = (record, args.currency) {
-                currency = settings.currency;
+            if let (Record::SomeSettings(text), None) = (record, args.currency) {
+                let so_far = Settings {
+                    currency,
+                    ..Settings::default()
+                };
+                currency = lane::vet::merged_settings(&so_far, text)
+                    .map_or(currency, |(merged, _)| merged.currency);
             }
         }
-        records.append(&mut found);
+        records.push(found);
         reports.push(report);
     }
     Ok((records, reports))
@@ -152,6 +165,8 @@ fn read_file(
         kind: args.kind.clone().or_else(|| kind_by_name(file)),
         author: args.author.clone(),
         bytes: bytes.into(),
+        map: read_map(args.map.as_deref())?,
+        dry_run: false,
     };
     Ok(read_records(&source, currency, Arc::new(SystemRandom))?)
 }

@@ -149,6 +149,7 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
                 kind: Some(kind.to_owned()),
                 author: FIRST_EMPLOYEE.to_owned(),
                 bytes: sample::text_of(kind).as_bytes().into(),
+                ..ImportSource::default()
             };
             import(lane, source, &mut |_| ()).await?;
         }

@@ -172,7 +172,12 @@ impl Host {
             let begun = self.begin(query).await;
             return begun.map_err(|error| unavailable(format!("{error:#}.")));
         }
-        self.lane()?.ask(query).await
+        match query {
+            Query::GoodsFiles | Query::ImportGoods { .. } => {
+                super::goods::answer(&self.lane()?, &self.args.dir, query).await
+            }
+            query => self.lane()?.ask(query).await,
+        }
     }
 
     async fn begin(&self, query: Query) -> anyhow::Result<QueryReply> {
@@ -192,7 +197,7 @@ impl Host {
     }
 }
 
-fn unavailable(message: impl Into<String>) -> Problem {
+pub(super) fn unavailable(message: impl Into<String>) -> Problem {
     let message = message.into();
     Problem::Unavailable { message }
 }

@@ -1,0 +1,460 @@
+//! Lays what a file says over what the store holds. Silence is not deletion: only an empty cell clears a field.
+
+mod codes;
+mod tax_names;
+
+use std::collections::BTreeMap;
+
+use money::{Currency, Unit};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::patch::TEXT_CHARS_MAX;
+use super::words::slug;
+use super::{ImportKind, ImportProblem, Problems, RowPatch, Seen, people, reference, taxes};
+use crate::code::INTERNAL_CHARS_MAX;
+use crate::{CustomerField, Item, ItemCode, Record, Reference, Settings, TaxCategory};
+
+/// Where goods go that name no department.
+pub(super) const OTHER_DEPARTMENT: &str = "Other";
+/// The most different notes of one file.
+const NOTES_MAX: usize = 200;
+const PRICES: [&str; 3] = ["price", "price_per_kg", "price_per_lb"];
+
+/// What a file changes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ImportSummary {
+    pub new: u64,
+    pub changed: u64,
+    pub unchanged: u64,
+    /// How many records get another value, by field.
+    pub changes: BTreeMap<String, u64>,
+    /// How many records lose their value, by field.
+    pub losses: BTreeMap<String, u64>,
+    /// What was assumed or should be looked at, a sentence each.
+    pub notes: Vec<String>,
+}
+
+/// Makes records of the rows of one file.
+#[derive(Default)]
+pub struct Merger {
+    seen: Seen,
+    taxes: Vec<TaxCategory>,
+    summary: ImportSummary,
+    /// With the first line and the number of rows.
+    notes: BTreeMap<String, (u64, u64)>,
+    /// Whether the file has shown that it keeps UPCs without their check digit.
+    lacks_check_digits: bool,
+}
+
+type Store<'a> = Option<&'a dyn Reference>;
+type Fields = Vec<(&'static str, String)>;
+
+impl Merger {
+    /// For a store with these tax categories.
+    pub fn new(taxes: Vec<TaxCategory>) -> Merger {
+        Merger {
+            taxes,
+            ..Merger::default()
+        }
+    }
+
+    pub(super) fn summary(&self) -> ImportSummary {
+        let notes = self.notes.iter().map(|(note, at)| match at {
+            (line, 1) => format!("{note} (line {line})."),
+            (line, rows) => format!("{note} ({rows} rows, from line {line})."),
+        });
+        ImportSummary {
+            notes: notes.collect(),
+            ..self.summary.clone()
+        }
+    }
+
+    pub(super) fn note(&mut self, line: u64, note: &str) {
+        let has_room = self.notes.len() < NOTES_MAX || self.notes.contains_key(note);
+        let note = if has_room {
+            note
+        } else {
+            "There are more notes: correct these and import again"
+        };
+        self.notes.entry(note.to_owned()).or_insert((line, 0)).1 += 1;
+    }
+
+    /// The problems of the fields that a row has. Those that it lacks, a store may have.
+    pub(super) fn check(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
+        let mut whole = patch.clone();
+        if !whole.has("description") {
+            whole.set("description", "");
+        }
+        let mut problems = self.records(whole, None).err().unwrap_or_default();
+        problems.retain(|problem| {
+            problem
+                .column
+                .as_ref()
+                .is_some_and(|field| patch.has(field))
+        });
+        if problems.is_empty() {
+            Ok(())
+        } else {
+            Err(problems)
+        }
+    }
+
+    /// The records of one row, in the order in which they must take effect.
+    pub fn records(
+        &mut self,
+        mut patch: RowPatch,
+        store: Option<&dyn Reference>,
+    ) -> Result<Vec<Record>, Vec<ImportProblem>> {
+        if patch.kind == ImportKind::Items {
+            self.read_barcodes(&mut patch, store);
+            identify(&mut patch, store);
+        }
+        let old = store.and_then(|store| held(&patch, store));
+        let before = old.as_ref().map(fields);
+        let stated: Vec<_> = patch.cells.keys().cloned().collect();
+        let is_stated = |field: &str| stated.iter().any(|name| name == field);
+        for (field, text) in before.iter().flatten() {
+            let is_replaced = match *field {
+                "price" => PRICES.into_iter().any(is_stated),
+                "sold_by" => PRICES[1..].iter().any(|field| is_stated(field)),
+                "description" => is_stated("product_type"),
+                _ => false,
+            };
+            if !is_stated(field) && !is_replaced {
+                patch.set(field, text);
+            }
+        }
+        let made = match (patch.kind, &old) {
+            (ImportKind::Items, Some(Record::Item(old))) => self.item(&mut patch, Some(old), store),
+            (ImportKind::Items, _) => self.item(&mut patch, None, store),
+            (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
+            (ImportKind::Taxes, Some(Record::Tax(old))) if !is_stated("parts") => {
+                self.tax_with_old_parts(&patch, old)
+            }
+            (ImportKind::Taxes, _) => taxes::tax(&patch, patch.currency, &mut self.seen),
+            (ImportKind::Employees, _) => people::employee(&patch, &mut self.seen),
+            (ImportKind::Customers, _) => people::customer(&patch, &mut self.seen),
+            (ImportKind::Recalls, _) => reference::recall(&patch, &mut self.seen),
+        };
+        let records = made.map_err(|Problems(problems)| problems)?;
+        for record in records.iter().filter(|record| patch.kind.is(record)) {
+            self.note_overlaps(patch.row, record, store);
+            match &before {
+                Some(before) => self.summary.count(before, &fields(record)),
+                None => self.summary.new += 1,
+            }
+        }
+        Ok(records)
+    }
+
+    fn tax_with_old_parts(
+        &mut self,
+        patch: &RowPatch,
+        old: &TaxCategory,
+    ) -> Result<Vec<Record>, Problems> {
+        let mut records = taxes::tax(patch, patch.currency, &mut self.seen)?;
+        if let [Record::Tax(tax)] = &mut records[..] {
+            if tax.rate != old.rate && !old.parts.is_empty() {
+                return Err(patch
+                    .problem(
+                        "rate",
+                        "this tax has parts: give their new rates in the column parts",
+                    )
+                    .into());
+            }
+            tax.parts.clone_from(&old.parts);
+        }
+        Ok(records)
+    }
+
+    fn item(
+        &mut self,
+        patch: &mut RowPatch,
+        old: Option<&Item>,
+        store: Store<'_>,
+    ) -> Result<Vec<Record>, Problems> {
+        if !patch.has("description") && !patch.has("product_type") {
+            return Err(patch
+                .problem(
+                    "item_id",
+                    "the store has no such item, and a new one needs a description",
+                )
+                .into());
+        }
+        if !patch.has("department") {
+            patch.set("department", OTHER_DEPARTMENT);
+        }
+        if let Some((end, _)) = patch.get("description").char_indices().nth(TEXT_CHARS_MAX) {
+            patch.set("description", patch.get("description")[..end].to_owned());
+            self.note(patch.row, "The description was cut to 200 characters");
+        }
+        if patch.yes("weighed")? && matches!(patch.get("sold_by"), "" | "each") {
+            let unit = if patch.currency == Currency::USD {
+                "lb"
+            } else {
+                "kg"
+            };
+            patch.set("sold_by", unit);
+            self.note(
+                patch.row,
+                &format!("The price is taken to be per {unit}; a column sold_by can say otherwise"),
+            );
+        }
+        if patch.yes("alcohol")? && patch.get("age_min").is_empty() {
+            self.note(
+                patch.row,
+                "Contains alcohol and is sold without an age check: add a column age_min",
+            );
+        }
+        let stock = stock_milli(patch)?;
+        let new_tax = match store {
+            Some(_) => self.name_tax(patch, old)?,
+            None => None,
+        };
+        let mut records = reference::item(patch, patch.currency, &mut self.seen)?;
+        // What the store has already keeps its name.
+        records.retain(|record| match (record, store) {
+            (Record::Department(new), Some(store)) => store.department(&new.id).is_none(),
+            (Record::Tax(new), Some(store)) => store.tax(&new.id).is_none(),
+            _ => true,
+        });
+        if let Some(tax) = new_tax {
+            let how = if tax.included {
+                "included in"
+            } else {
+                "added to"
+            };
+            self.note(
+                patch.row,
+                &format!("New tax category {}: {}, {how} prices", tax.id, tax.rate),
+            );
+            self.taxes.push(tax.clone());
+            records.insert(0, Record::Tax(tax));
+        }
+        if let Some(milli) = stock {
+            self.note(patch.row, "Stock on hand is set to the file's number");
+            records.push(Record::Stock {
+                item: patch.get("item_id").into(),
+                milli,
+            });
+        }
+        Ok(records)
+    }
+}
+
+impl ImportSummary {
+    fn count(&mut self, before: &Fields, after: &Fields) {
+        *(if before == after {
+            &mut self.unchanged
+        } else {
+            &mut self.changed
+        }) += 1;
+        for (_, (field, now)) in before
+            .iter()
+            .zip(after)
+            .filter(|(before, after)| before != after)
+        {
+            let counts = if now.is_empty() {
+                &mut self.losses
+            } else {
+                &mut self.changes
+            };
+            *counts.entry((*field).to_owned()).or_default() += 1;
+        }
+    }
+}
+
+fn stock_milli(patch: &RowPatch) -> Result<Option<i64>, ImportProblem> {
+    let text = patch.get("stock");
+    // Square writes "No" where it does not count.
+    if text.is_empty() || text.eq_ignore_ascii_case("no") {
+        return Ok(None);
+    }
+    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+    format!("{whole}{decimals:0<3.3}")
+        .parse()
+        .map(Some)
+        .map_err(|_| patch.problem("stock", "write a number such as 12 or 2.5"))
+}
+
+/// Gives a row without an item number one: that of the item with its barcode, or else whatever names it best.
+fn identify(patch: &mut RowPatch, store: Store<'_>) {
+    if !patch.get("item_id").is_empty() || (patch.has("item_id") && !patch.is_foreign) {
+        return;
+    }
+    let barcode = patch.get("gtin").split(';').next().unwrap_or_default();
+    let known = reference::any_code(barcode)
+        .ok()
+        .and_then(|code| store?.item_by_code(&code));
+    let name = slug(patch.get("description"));
+    let names = [
+        patch.get("other_id"),
+        barcode.trim_start_matches("i:"),
+        &name,
+    ];
+    let best = names
+        .into_iter()
+        .find(|name| !name.is_empty())
+        .unwrap_or_default();
+    // Variations differ at the end.
+    let end = best
+        .chars()
+        .skip(best.chars().count().saturating_sub(INTERNAL_CHARS_MAX));
+    let id = known.map_or_else(|| end.collect(), |item| item.id.0);
+    patch.set("item_id", id);
+}
+
+/// The record that a row is about.
+fn held(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
+    match patch.kind {
+        ImportKind::Items => store.item(&patch.get("item_id").into()).map(Record::Item),
+        ImportKind::Departments => store
+            .department(&slug(patch.get("department_id")).as_str().into())
+            .map(Record::Department),
+        ImportKind::Taxes => store
+            .tax(&slug(patch.get("tax_id")).as_str().into())
+            .map(Record::Tax),
+        ImportKind::Employees => store
+            .employee(&patch.get("employee_id").into())
+            .map(Record::Employee),
+        ImportKind::Customers => store
+            .customer(&patch.get("customer_id").into())
+            .map(Record::Customer),
+        ImportKind::Recalls => None,
+    }
+}
+
+fn yes(is_so: bool) -> String {
+    if is_so { "yes" } else { "" }.to_owned()
+}
+
+fn joined<T: ToString>(parts: impl IntoIterator<Item = T>, between: &str) -> String {
+    Vec::from_iter(parts.into_iter().map(|part| part.to_string())).join(between)
+}
+
+/// A record as a row would state it.
+fn fields(record: &Record) -> Fields {
+    match record {
+        Record::Item(item) => item_fields(item),
+        Record::Department(department) => vec![("name", department.name.clone())],
+        Record::Tax(tax) => vec![
+            ("name", tax.name.clone()),
+            ("rate", tax.rate.to_string()),
+            ("included", yes(tax.included)),
+        ],
+        Record::Employee(person) => vec![
+            ("name", person.name.clone()),
+            ("role", format!("{:?}", person.role)),
+            ("pin", person.pin_hash.clone()),
+            ("left", yes(person.left)),
+        ],
+        Record::Customer(customer) => CustomerField::ALL
+            .map(|field| (field.name(), customer.text(field)))
+            .into(),
+        _ => Fields::new(),
+    }
+}
+
+fn item_fields(item: &Item) -> Fields {
+    let how = &item.selling;
+    let codes = |field: &'static str| {
+        let all = item.codes.iter().map(|code| match code {
+            ItemCode::Gtin(gtin) => ("gtin", gtin.to_string()),
+            ItemCode::Plu(plu) => ("plu", plu.to_string()),
+            other => ("codes", other.key()),
+        });
+        (
+            field,
+            joined(
+                all.filter(|(of, _)| *of == field).map(|(_, text)| text),
+                ";",
+            ),
+        )
+    };
+    let kit = how.kit.iter().map(|part| {
+        format!(
+            "{} x {}.{:03}",
+            part.item,
+            part.milli / 1000,
+            part.milli % 1000
+        )
+    });
+    let choices = how
+        .choices
+        .iter()
+        .map(|choice| format!("{} of {}", choice.pieces, joined(&choice.of, " ")));
+    let attributes = how
+        .attributes
+        .iter()
+        .map(|(name, is)| format!("{name}={is}"));
+    let unit = match item.sold_by {
+        Unit::Each => "each",
+        unit => unit.symbol(),
+    };
+    let tax = Some(&item.tax).filter(|tax| tax.0 != reference::NO_TAX);
+    vec![
+        ("description", item.description.clone()),
+        ("department", item.department.0.clone()),
+        ("brand", joined(&item.brand, "")),
+        ("price", item.price.to_string()),
+        ("sold_by", unit.to_owned()),
+        ("tax", joined(tax, "")),
+        ("age_min", joined(item.age_min, "")),
+        ("deposit", joined(item.deposit, "")),
+        codes("gtin"),
+        codes("plu"),
+        codes("codes"),
+        ("open_price", yes(how.open_price)),
+        ("ask_serial", yes(how.ask_serial)),
+        ("not_returnable", yes(how.not_returnable)),
+        ("linked", joined(&how.linked, ";")),
+        ("kit", joined(kit, ";")),
+        ("choose", joined(choices, ";")),
+        ("tare", how.tare_grams.to_string()),
+        ("floor", joined(how.floor, "")),
+        ("gift_card", yes(how.gift_card)),
+        ("attributes", joined(attributes, " ")),
+        ("fee", yes(how.fee)),
+        ("is_deposit", yes(how.is_deposit)),
+        ("by_lot", yes(how.by_lot)),
+    ]
+}
+
+/// `old` with the settings that `named` has. Tables are merged, and an empty one goes back to its defaults.
+pub fn merge_settings(
+    old: &Settings,
+    named: serde_json::Map<String, Value>,
+) -> Result<(Settings, ImportSummary), serde_json::Error> {
+    fn merge(old: &mut Value, named: serde_json::Map<String, Value>) {
+        for (name, value) in named {
+            match value {
+                Value::Object(table) if table.is_empty() => {
+                    _ = old.as_object_mut().map(|old| old.remove(&name))
+                }
+                Value::Object(table) if old[&name].is_object() => merge(&mut old[&name], table),
+                value => old[&name] = value,
+            }
+        }
+    }
+    let (before, names) = (json!(old), Vec::from_iter(named.keys().cloned()));
+    let mut merged = before.clone();
+    merge(&mut merged, named);
+    let settings: Settings = serde_json::from_value(merged)?;
+    let after = json!(settings);
+    let changes = names
+        .into_iter()
+        .filter(|name| before[name] != after[name])
+        .map(|name| (name, 1))
+        .collect();
+    Ok((
+        settings,
+        ImportSummary {
+            changes,
+            changed: u64::from(before != after),
+            unchanged: u64::from(before == after),
+            ..ImportSummary::default()
+        },
+    ))
+}

@@ -1,0 +1,216 @@
+//! Text and numbers as other programs write them.
+
+use std::collections::VecDeque;
+use std::io::{self, Read};
+
+use encoding_rs::{Decoder, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use money::Currency;
+
+const CHUNK_BYTES: u64 = 16 * 1024;
+
+/// A file without its byte order mark, with UTF-16 turned into UTF-8 and every line ended by a line feed.
+pub(super) struct PlainText<R> {
+    file: R,
+    has_begun: bool,
+    utf16: Option<Decoder>,
+    after_return: bool,
+    ready: VecDeque<u8>,
+    failure: Option<io::Error>,
+}
+
+impl<R: Read> PlainText<R> {
+    pub fn new(file: R) -> PlainText<R> {
+        PlainText {
+            file,
+            has_begun: false,
+            utf16: None,
+            after_return: false,
+            ready: VecDeque::new(),
+            failure: None,
+        }
+    }
+
+    fn take_in(&mut self, bytes: &[u8]) {
+        let mut chunk = bytes;
+        if !std::mem::replace(&mut self.has_begun, true) {
+            chunk = chunk.strip_prefix(b"\xef\xbb\xbf").unwrap_or(chunk);
+            self.utf16 = match chunk {
+                [0xff, 0xfe, ..] | [1..=255, 0, ..] => Some(UTF_16LE.new_decoder()),
+                [0xfe, 0xff, ..] | [0, 1..=255, ..] => Some(UTF_16BE.new_decoder()),
+                _ => None,
+            };
+        }
+        let mut text = String::new();
+        if let Some(decoder) = &mut self.utf16 {
+            text.reserve(2 * chunk.len() + 16);
+            let _ = decoder.decode_to_string(chunk, &mut text, false);
+            chunk = text.as_bytes();
+        }
+        for &byte in chunk {
+            match (
+                byte,
+                std::mem::replace(&mut self.after_return, byte == b'\r'),
+            ) {
+                (b'\n', true) => {}
+                (b'\r', _) => self.ready.push_back(b'\n'),
+                _ => self.ready.push_back(byte),
+            }
+        }
+    }
+}
+
+impl<R: Read> Read for PlainText<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.ready.is_empty() {
+            if let Some(failure) = self.failure.take() {
+                return Err(failure);
+            }
+            let mut chunk = Vec::new();
+            self.failure = self
+                .file
+                .by_ref()
+                .take(CHUNK_BYTES)
+                .read_to_end(&mut chunk)
+                .err();
+            if chunk.is_empty() && self.failure.is_none() {
+                break;
+            }
+            self.take_in(&chunk);
+        }
+        self.ready.read(buffer)
+    }
+}
+
+/// A cell on one line, without what keeps a spreadsheet from reading it as a number.
+pub(super) fn cell_text(cell: &[u8]) -> String {
+    let text = std::str::from_utf8(cell).map_or_else(
+        |_| WINDOWS_1252.decode_without_bom_handling(cell).0,
+        Into::into,
+    );
+    let text = text.trim();
+    let formula = text
+        .strip_prefix("=\"")
+        .and_then(|text| text.strip_suffix('"'));
+    let quoted = text
+        .strip_prefix('\'')
+        .filter(|rest| rest.bytes().all(|b| b.is_ascii_digit() || b == b'-'));
+    formula
+        .or(quoted)
+        .unwrap_or(text)
+        .replace(char::is_control, " ")
+        .trim()
+        .to_owned()
+}
+
+/// An amount as `1299.5`. None where it has another currency's sign or can be read in two ways.
+pub(super) fn plain_amount(
+    text: &str,
+    currency: Currency,
+    comma_is_decimal: bool,
+) -> Option<String> {
+    let signs: &[&str] = match currency.code() {
+        "EUR" => &["€"],
+        "GBP" => &["£"],
+        "JPY" | "CNY" => &["¥", "￥"],
+        "INR" => &["₹"],
+        "IDR" => &["Rp"],
+        "KRW" => &["₩"],
+        "BRL" => &["R$"],
+        "CHF" => &["Fr."],
+        "PLN" => &["zł"],
+        "SEK" | "NOK" | "DKK" => &["kr.", "kr"],
+        "MXN" | "ARS" | "CLP" | "COP" => &["$"],
+        code if code.ends_with('D') => &["$"],
+        _ => &[],
+    };
+    let bare = signs
+        .iter()
+        .fold(text.replace(currency.code(), ""), |text, sign| {
+            text.replace(sign, "")
+        });
+    let bare = bare.trim();
+    match bare.split_once(['.', ',']) {
+        Some((whole, rest)) if rest.len() == 3 && whole.len() <= 3 && whole != "0" => {
+            match currency.minor_digits() {
+                0 => plain_number(&format!("{whole}{rest}")),
+                _ if bare.contains(',') && !comma_is_decimal => {
+                    plain_number(&format!("{whole}{rest}"))
+                }
+                3 => plain_number(bare),
+                _ => None,
+            }
+        }
+        _ => plain_number(bare),
+    }
+}
+
+/// A number with a decimal point and no grouping. The last point or comma is the decimal sign unless it is repeated.
+pub(super) fn plain_number(text: &str) -> Option<String> {
+    let last = text
+        .rfind(['.', ','])
+        .filter(|at| text.matches(&text[*at..=*at]).count() == 1);
+    let (whole, decimals) = last.map_or((text, ""), |at| (&text[..at], &text[at + 1..]));
+    let (sign, whole) = whole
+        .strip_prefix('-')
+        .map_or(("", whole), |whole| ("-", whole));
+    let groups: Vec<&str> = whole
+        .split(|c: char| c.is_whitespace() || ".,'’".contains(c))
+        .collect();
+    // In India all groups but the last have two digits.
+    let is_grouped = match &groups[1..] {
+        [] => true,
+        [inner @ .., last] => {
+            last.len() == 3 && inner.iter().all(|group| matches!(group.len(), 2 | 3))
+        }
+    };
+    let digits = groups.concat();
+    let is_number = digits
+        .bytes()
+        .chain(decimals.bytes())
+        .all(|b| b.is_ascii_digit())
+        && digits.len() + decimals.len() > 0;
+    (is_number && is_grouped).then(|| match decimals.trim_end_matches('0') {
+        "" => format!("{sign}{digits:0>1}"),
+        decimals => format!("{sign}{digits:0>1}.{decimals}"),
+    })
+}
+
+pub(super) fn yes_or_no(text: &str) -> Option<bool> {
+    match text.to_lowercase().as_str() {
+        "yes" | "y" | "true" | "1" | "ja" | "oui" | "sí" => Some(true),
+        "" | "no" | "n" | "false" | "0" | "nein" | "non" => Some(false),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_are_read_or_refused_but_never_guessed() {
+        for (text, currency, comma, expected) in [
+            ("1,09", "EUR", true, Some("1.09")),
+            ("1.299,00 €", "EUR", true, Some("1299")),
+            ("1\u{202f}299,5", "EUR", true, Some("1299.5")),
+            ("$1,299.00", "USD", false, Some("1299")),
+            ("1,299", "USD", false, Some("1299")),
+            (".50", "USD", false, Some("0.5")),
+            ("2.50000", "USD", false, Some("2.5")),
+            ("CHF 1'299.50", "CHF", true, Some("1299.5")),
+            ("₹1,23,456.00", "INR", false, Some("123456")),
+            ("1.500", "JPY", true, Some("1500")),
+            ("1.500", "EUR", true, None),
+            ("£4.00", "USD", false, None),
+            ("1.2.3", "USD", false, None),
+            ("4E+12", "USD", false, None),
+            ("$", "USD", false, None),
+        ] {
+            assert_eq!(
+                plain_amount(text, currency.parse().unwrap(), comma).as_deref(),
+                expected,
+                "{text}"
+            );
+        }
+    }
+}

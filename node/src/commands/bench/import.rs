@@ -1,0 +1,104 @@
+//! `lanemesh bench import`: a large catalog into three lanes, while a cashier sells at the lane that imports.
+
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+use catalog::Gtin;
+use clap::Args;
+use demo::processes::LaneProcess;
+use figures::{Figure, machine, table};
+use sale::Command;
+use serde_json::json;
+
+use super::store::{done, sample_codes, say, scan, start_store, wait_for};
+use crate::report::Report;
+
+const SCAN_EVERY: Duration = Duration::from_millis(50);
+const PROGRESS_EVERY: u64 = 100_000;
+
+#[derive(Debug, Args)]
+pub struct BenchImportArgs {
+    /// Items of the catalog.
+    #[arg(long, default_value_t = 1_000_000)]
+    pub items: u64,
+}
+
+pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
+    let folder = tempfile::Builder::new()
+        .prefix("lanemesh-bench")
+        .tempdir()?;
+    let lanes = start_store(folder.path(), None).await?;
+    let (before, _) = sell(&lanes, |scans| scans >= 100).await?;
+    let (file, is_done) = (catalog(args.items), Cell::new(false));
+    let wanted = lanes[0].client.status().await?.items + args.items;
+    let import = async {
+        let (started, mut next) = (Instant::now(), PROGRESS_EVERY);
+        let mut progress = |done| {
+            if done >= next {
+                next += PROGRESS_EVERY;
+                say(&format!("{done} items after {:.1?}", started.elapsed()));
+            }
+        };
+        lanes[0].client.import(None, file, &mut progress).await?;
+        for lane in &lanes {
+            wait_for(&lane.client, |status| status.items == wanted).await?;
+        }
+        is_done.set(true);
+        anyhow::Ok(started.elapsed())
+    };
+    let (took, (during, memory)) = tokio::try_join!(import, sell(&lanes, |_| is_done.get()))?;
+    let before = Figure::times("scan, before", &before, None);
+    let figures = [
+        Figure::of(
+            format!("{} items at all lanes", args.items),
+            "s",
+            vec![took.as_secs_f64()],
+            None,
+        ),
+        Figure::of(
+            "most resident memory of a lane",
+            "MB",
+            vec![memory as f64 / 1e6],
+            None,
+        ),
+        Figure::times("scan, during the import", &during, Some(before.p50)),
+        before,
+    ];
+    let json = json!({ "ok": true, "bench": "import", "machine": machine(), "figures": figures });
+    Ok(Report::done(table(&figures), json))
+}
+
+/// Sells baskets of ten; answers how long the scans took, and the most bytes that a lane held meanwhile.
+async fn sell(
+    lanes: &[LaneProcess],
+    is_enough: impl Fn(u32) -> bool,
+) -> anyhow::Result<(Vec<Duration>, u64)> {
+    let (items, mut times, mut memory) = (sample_codes(), Vec::new(), 0);
+    for n in (0..).take_while(|scans| !is_enough(*scans)) {
+        let started = Instant::now();
+        done(&lanes[0].client, scan(&items, n)).await?;
+        times.push(started.elapsed());
+        if n % 10 == 9 {
+            done(&lanes[0].client, Command::TenderCash { amount: None }).await?;
+        }
+        memory = lanes
+            .iter()
+            .filter_map(|lane| lane.process.resident_bytes())
+            .fold(memory, u64::max);
+        tokio::time::sleep(SCAN_EVERY).await;
+    }
+    Ok((times, memory))
+}
+
+/// In the order of item numbers, with a hundred barcodes of one maker after the other.
+fn catalog(items: u64) -> Vec<u8> {
+    let mut file = "item_id,gtin,description,department,price,tax\n".to_owned();
+    for n in 0..items {
+        let digits = 500_000_000_000 + n / 100 * 7_919 % 1_000_003 * 100 + n % 100;
+        let (check, aisle, price) = (Gtin::check_digit(digits), n % 40, n % 30);
+        file += &format!(
+            "B{n:07},{digits}{check},Article {n} of the range,Aisle {aisle},{price}.99,standard\n"
+        );
+    }
+    file.into_bytes()
+}

@@ -1,0 +1,107 @@
+//! Goods from a file, for a manager at the window.
+
+use std::cmp::Reverse;
+use std::path::{Path, PathBuf};
+
+use api::{GoodsImport, Problem, Query, QueryReply};
+use catalog::Role;
+use lane::Lane;
+use lane_http::import::{ImportSource, import};
+
+use super::window_server::unavailable;
+
+/// How much of a folder is looked at.
+const ENTRIES_MAX: usize = 1_000;
+
+pub async fn answer(lane: &Lane, folder: &Path, query: Query) -> Result<QueryReply, Problem> {
+    let manager = lane.needs(Role::Manager)?;
+    let files = tokio::task::block_in_place(|| files(folder));
+    let Query::ImportGoods { file, map, dry_run } = query else {
+        return Ok(QueryReply::GoodsFiles(files));
+    };
+    if !files.contains(&file) {
+        return Err(unavailable(format!(
+            "{file} is gone. Plug the stick in again."
+        )));
+    }
+    let bytes = tokio::fs::read(&file)
+        .await
+        .map_err(|error| unavailable(format!("{file} cannot be read: {error}.")))?;
+    let source = ImportSource {
+        map,
+        dry_run,
+        kind: Some("items".to_owned()),
+        author: manager.employee.0,
+        bytes: bytes.into(),
+    };
+    let report = import(lane, source, &mut |_| ())
+        .await
+        .map_err(|error| unavailable(error.to_string()))?;
+    let losses = report
+        .summary
+        .losses
+        .iter()
+        .map(|(field, count)| format!("Items that lose their {field}: {count}."));
+    let remarks = losses
+        .chain(report.summary.notes)
+        .chain(report.problems.iter().map(ToString::to_string))
+        .collect();
+    Ok(QueryReply::Goods(Box::new(GoodsImport {
+        file,
+        dry_run,
+        columns: report.columns,
+        items: report.imported,
+        rows_left_out: report.rows_left_out,
+        remarks,
+    })))
+}
+
+/// CSV files on USB sticks, beside the lane's folder, and in the home folder or just below it; the newest first.
+fn files(folder: &Path) -> Vec<String> {
+    let places = [
+        (Some("/media".into()), 3),
+        (Some("/run/media".into()), 3),
+        (std::env::home_dir(), 1),
+        (folder.join("..").canonicalize().ok(), 0),
+    ];
+    let mut found = Vec::new();
+    for (place, depth) in places {
+        if let Some(place) = place {
+            collect(&place, depth, &mut found);
+        }
+    }
+    found.sort_by_cached_key(|file| {
+        (
+            Reverse(file.metadata().and_then(|about| about.modified()).ok()),
+            file.clone(),
+        )
+    });
+    found.dedup();
+    found
+        .iter()
+        .map(|file| file.display().to_string())
+        .collect()
+}
+
+fn collect(folder: &Path, depth: u8, found: &mut Vec<PathBuf>) {
+    for entry in folder
+        .read_dir()
+        .into_iter()
+        .flatten()
+        .flatten()
+        .take(ENTRIES_MAX)
+    {
+        let name = entry.file_name().to_string_lossy().to_lowercase();
+        if name.starts_with('.') {
+            continue;
+        }
+        if [".csv", ".tsv", ".csv.gz"]
+            .iter()
+            .any(|end| name.ends_with(end))
+        {
+            found.push(entry.path());
+        } else if depth > 0 {
+            collect(&entry.path(), depth - 1, found);
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Moving in from other systems, and files that say only a little. The ids are those of cases from the field.
+
+use std::path::Path;
+
+use demo::sample;
+use sale::Receipt;
+use serde_json::{Value, json};
+
+use crate::common::{Lane, Store, as_manager, run, run_json, runtime, text};
+
+fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
+    let file = lane.folder.with_file_name(name);
+    std::fs::write(&file, content).expect("a file");
+    run_json(&as_manager(
+        &[&["import", text(&lane.folder), text(&file)], more].concat(),
+    ))
+    .1
+}
+
+async fn new_store(folder: &Path) -> Lane {
+    assert!(run(&["store", "create", text(folder)]).status.success());
+    let lane = Lane::start(folder).await;
+    lane.wait("it leads", |status| status.is_leader).await;
+    let manager = Vec::from_iter(sample::text_of("employees").lines().take(2)).join("\n");
+    for file in ["tax_id,rate\nstandard,10", &manager] {
+        lane.client
+            .import(None, file.into(), &mut |_| ())
+            .await
+            .expect("an import");
+    }
+    lane.sign_in_as(catalog::Role::Manager).await;
+    lane
+}
+
+async fn sell(lane: &Lane, code: &str) -> Receipt {
+    lane.sell(code).await;
+    *lane
+        .client
+        .view()
+        .await
+        .expect("a view")
+        .register
+        .last_receipt
+        .expect("a receipt")
+}
+
+/// I7 to I13, R2 and R10: each export has two items, among them 30 bags of coffee at 10.00 and 10% tax.
+#[test]
+fn each_export_moves_into_a_new_store_and_sells() {
+    let exports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/processes/exports");
+    for export in exports.read_dir().expect("exports").flatten() {
+        runtime().block_on(async {
+            let here = tempfile::tempdir().expect("a folder");
+            let lane = new_store(&here.path().join("lane")).await;
+            let report = import(
+                &lane,
+                "export.csv",
+                &std::fs::read_to_string(export.path()).expect("text"),
+                &[],
+            );
+            assert!(
+                report["ok"] == true && report["imported"] == 2,
+                "{export:?}: {report}"
+            );
+            let mut item = String::new();
+            for _ in 0..10 {
+                let receipt = sell(&lane, "036000291452").await;
+                let sold = format!("{} {}", receipt.lines[0].description, receipt.totals.total);
+                assert_eq!(sold, "Coffee, 12 oz 11.00", "{export:?}");
+                item.clone_from(&receipt.lines[0].item.0);
+            }
+            lane.wait_shared().await;
+            let stock = lane
+                .client
+                .json(&format!("/v1/stock/{item}"))
+                .await
+                .expect("stock");
+            assert!(stock.to_string().contains(":20000"), "{export:?}: {stock}");
+        });
+    }
+}
+
+/// I25, for every item of the sample store, for settings, and from head office.
+#[test]
+fn silence_is_not_deletion() {
+    runtime().block_on(async {
+        let store = Store::start(1, true).await;
+        let lane = &store.lanes[0];
+        let beer = || async { lane.client.json("/v1/items/19001").await.expect("the beer") };
+        let before = beer().await;
+        let items = sample::items(sample::text_of("items").as_bytes());
+        let prices = Vec::from_iter(
+            items
+                .iter()
+                .map(|item| format!("{},{}", item.id, item.price)),
+        )
+        .join("\n");
+        let report = import(lane, "same.csv", &format!("item_id,price\n{prices}"), &[]);
+        assert_eq!(report["summary"]["unchanged"], items.len(), "{report}");
+        let report = import(
+            lane,
+            "clear.csv",
+            "item_id,gtin,age_min\n19001,,",
+            &["--dry-run"],
+        );
+        assert_eq!(
+            report["summary"]["losses"],
+            json!({ "gtin": 1, "age_min": 1 })
+        );
+        assert_eq!(beer().await, before);
+        let report = import(lane, "people.csv", "employee_id,name\n301,Nia F.", &[]);
+        assert_eq!(report["summary"]["changes"], json!({ "name": 1 }));
+        assert_eq!(import(lane, "settings.toml", " \n", &[])["ok"], false);
+        assert_eq!(
+            import(lane, "settings.toml", &"#".repeat(9 << 20), &[])["ok"],
+            false
+        );
+
+        let files = [
+            ("settings.toml", "receipt_footer = 'Bye'"),
+            ("prices.csv", "item_id;price\n19001;5,50"),
+        ]
+        .map(|(name, content)| {
+            let file = store.folder.path().join(name);
+            std::fs::write(&file, content).expect("a file");
+            file
+        });
+        let (url, token) = (
+            &store.hq.as_ref().expect("head office").1,
+            store.hq_folder().join("hq-token"),
+        );
+        let published = run(&[
+            "hq",
+            "publish",
+            text(&files[0]),
+            text(&files[1]),
+            "--to",
+            url,
+            "--token-file",
+            text(&token),
+        ]);
+        assert!(published.status.success(), "{published:?}");
+        lane.sign_in().await;
+        let view = lane
+            .shown("both files", |view| view.status.hq.published == 2)
+            .await;
+        assert_eq!(
+            (view.receipt_footer.as_str(), view.address.len()),
+            ("Bye", 3)
+        );
+        let after = beer().await;
+        assert_eq!(after["price"]["minor"], 550);
+        for field in ["codes", "tax", "age_min", "deposit", "brand"] {
+            assert!(
+                !before[field].is_null() && after[field] == before[field],
+                "{field}"
+            );
+        }
+    });
+}
+
+/// I15, I17, I19, I20, R2 and S7, and a map.
+#[test]
+fn odd_codes_scan_and_overlaps_are_told() {
+    runtime().block_on(async {
+        let here = tempfile::tempdir().expect("a folder");
+        let lane = new_store(&here.path().join("lane")).await;
+        import(&lane, "cards.csv", "customer_id,name\n777,Ada", &[]);
+        let file = "item_id,description,price,gtin,sold_by,tax\n\
+            4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
+            5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg";
+        let notes = import(&lane, "odd.csv", file, &[])["summary"]["notes"].to_string();
+        for words in [
+            "Code 4011 of item 2",
+            "777 is also a customer's",
+            "no tax category luxury",
+            "without tax",
+        ] {
+            assert!(notes.contains(words), "{words}: {notes}");
+        }
+        let map = here.path().join("map.toml");
+        let mapped = || {
+            import(
+                &lane,
+                "own.csv",
+                "Ware;Betrag\nTee;2,50",
+                &["--map", text(&map)],
+            )
+        };
+        assert_eq!(mapped()["imported"], 0);
+        let proposal = std::fs::read_to_string(&map).expect("a proposal");
+        std::fs::write(
+            &map,
+            proposal
+                .replacen("\"\"", "'description'", 1)
+                .replacen("\"\"", "'price'", 1),
+        )
+        .expect("a map");
+        assert_eq!(mapped()["imported"], 1);
+        for (code, total) in [
+            ("ÖL 1/2", "4.00"),
+            ("1234567890123", "5.00"),
+            ("036000291452", "6.00"),
+            ("2300001027500", "8.25"),
+            ("tee", "2.75"),
+        ] {
+            assert_eq!(
+                sell(&lane, code).await.totals.total.to_string(),
+                total,
+                "{code}"
+            );
+        }
+    });
+}
