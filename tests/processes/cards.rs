@@ -81,6 +81,41 @@ fn assert_paid_by_card(receipt: &Receipt) {
 }
 
 #[test]
+fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
+    runtime().block_on(async {
+        let mut store = Store::start(1, false).await;
+        let (secure, config) =
+            adyen::simulate(0, "POI-1", Box::new(|_| Behaviour::Approve)).unwrap();
+        let key = store.folder.path().join("adyen.toml");
+        std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
+        let terminal = format!("POI-1@{}", secure.address());
+        let options = [
+            "--terminal",
+            &terminal,
+            "--terminal-key",
+            key.to_str().unwrap(),
+        ];
+        let lane = &mut store.lanes[0];
+        lane.stop();
+        *lane = Lane::start_with(&lane.folder.clone(), &options).await;
+        lane.sign_in().await;
+        scan_for_a_card(lane).await;
+        lane.done(with_card()).await;
+        assert_paid_by_card(&receipt(lane, 1).await);
+
+        let slow = simulator(vec![Behaviour::Delay(LIMIT)]);
+        lane.stop();
+        start_with_terminal(lane, &slow.address().to_string()).await;
+        scan_for_a_card(lane).await;
+        lane.done(with_card()).await;
+        lane.shown("the prompt", |view| {
+            view.terminal_prompt.as_deref() == Some("Waiting for the PIN")
+        })
+        .await;
+    });
+}
+
+#[test]
 fn a_lane_without_a_terminal_refuses_cards_alone() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;

@@ -41,6 +41,9 @@ pub struct LaneView {
     /// It gets them by itself as paying begins where that is less, and otherwise when it is asked for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest_total: Option<Money>,
+    /// What the card terminal says about the payment in progress, such as "Enter PIN".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub terminal_prompt: Option<String>,
     /// What cashiers ask others to approve, here first, then at other lanes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub approvals: Vec<ApprovalAsked>,

@@ -564,6 +564,7 @@ printer-drawer-shut = Die Kassenlade ging nicht auf, den Schlüssel nehmen: { $w
 
 ## Why a card terminal did not do what it was asked for
 
+terminal-untrusted = keine sichere Verbindung zum Kartenterminal ({ $reason }): seinen Namen und die Datei von --terminal-key prüfen
 terminal-unreachable = das Kartenterminal ist nicht erreichbar ({ $reason }): Kabel und Netzwerk prüfen
 terminal-odd-answer = das Kartenterminal hat nicht wie erwartet geantwortet ({ $lacks })
 terminal-refused = das Kartenterminal lehnt ab: { $reason }

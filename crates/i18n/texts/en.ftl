@@ -564,6 +564,7 @@ printer-drawer-shut = The drawer was not opened, use its key: { $why }
 
 ## Why a card terminal did not do what it was asked for
 
+terminal-untrusted = there is no secure connection to the card terminal ({ $reason }): check its name and the file given with --terminal-key
 terminal-unreachable = the card terminal cannot be reached ({ $reason }): check its cable and its network
 terminal-odd-answer = the card terminal did not answer as it should ({ $lacks })
 terminal-refused = the card terminal refused: { $reason }

@@ -564,6 +564,7 @@ printer-drawer-shut = El cajón no se abrió, use su llave: { $why }
 
 ## Why a card terminal did not do what it was asked for
 
+terminal-untrusted = no hay conexión segura con el terminal ({ $reason }): compruebe su nombre y el archivo indicado con --terminal-key
 terminal-unreachable = no se llega al datáfono ({ $reason }): compruebe su cable y su red
 terminal-odd-answer = el datáfono no respondió como debía ({ $lacks })
 terminal-refused = el datáfono lo rechaza: { $reason }

@@ -564,6 +564,7 @@ printer-drawer-shut = Le tiroir ne s'est pas ouvert, utilisez sa clé : { $why }
 
 ## Why a card terminal did not do what it was asked for
 
+terminal-untrusted = pas de connexion sécurisée au terminal ({ $reason }) : vérifiez son nom et le fichier indiqué par --terminal-key
 terminal-unreachable = le terminal de paiement est injoignable ({ $reason }) : vérifiez son câble et son réseau
 terminal-odd-answer = le terminal de paiement n'a pas répondu comme prévu ({ $lacks })
 terminal-refused = le terminal de paiement refuse : { $reason }

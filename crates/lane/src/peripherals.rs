@@ -22,6 +22,7 @@ use signing::{FiscalSigner, Signatures};
 
 /// The ways to the devices.
 pub struct Peripherals {
+    pub terminal: Option<Arc<dyn cards::CardTerminal>>,
     pub papers: Arc<ReprintLog>,
     pub mail: Option<Arc<MailQueue>>,
     pub print: PrintHandle,
@@ -75,6 +76,7 @@ pub fn start(
         Some(queue)
     });
     Peripherals {
+        terminal: parts.terminal.clone(),
         mail,
         papers,
         print,

@@ -199,6 +199,7 @@ fn show(
         unapplied: begun.unapplied,
         warnings,
         printer: peripherals.print.status.clone(),
+        terminal: peripherals.terminal.clone(),
         approvals: approvals.shown(),
         trouble,
     })

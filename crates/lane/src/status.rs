@@ -44,6 +44,7 @@ pub struct StatusParts {
     pub unapplied: Vec<ReceiptMark>,
     pub warnings: watch::Receiver<Vec<String>>,
     pub printer: watch::Receiver<Option<PrinterStatus>>,
+    pub terminal: Option<Arc<dyn crate::CardTerminal>>,
     /// What lanes ask each other to approve.
     pub approvals: watch::Receiver<Vec<ApprovalAsked>>,
     pub trouble: watch::Receiver<Option<MembershipFault>>,
@@ -204,6 +205,7 @@ impl Composer {
             hints: register.hints.clone(),
             used_up: register.used_up.clone(),
             newest_total: register.newest_total,
+            terminal_prompt: self.parts.terminal.as_ref().and_then(|it| it.prompt()),
             approvals: self.parts.approvals.borrow_and_update().clone(),
             foreign_cash: settings.foreign_cash.iter().map(|of| of.currency).collect(),
             status,

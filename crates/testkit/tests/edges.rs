@@ -47,7 +47,7 @@ const KEPT_TO: [(&str, &[&str]); 8] = [
     ("axum", &["lane-http", "hq-http"]),
     (
         "reqwest",
-        &["node", "lane-http", "hq-http", "demo", "audit"],
+        &["node", "lane-http", "hq-http", "demo", "audit", "adyen"],
     ),
     ("getrandom", &["node", "hq-http"]),
 ];

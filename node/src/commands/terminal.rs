@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use devices::nexo::{Behaviour, Simulator};
+use devices::nexo::{Behaviour, Script, Simulator};
 use serde_json::{Value, json};
 
 use crate::report::Report;
@@ -70,14 +70,29 @@ pub struct TerminalArgs {
     /// Where it listens on this machine; 0 takes any free port.
     #[arg(long, default_value_t = 10_000)]
     pub port: u16,
+    /// Speak HTTPS like an Adyen terminal, and write the key for the lane's --terminal-key to this new file.
+    #[arg(long, value_name = "FILE")]
+    pub adyen: Option<std::path::PathBuf>,
+}
+
+fn start(args: &TerminalArgs, script: Script) -> anyhow::Result<Simulator> {
+    let taken = || format!("port {} of this machine cannot be listened on", args.port);
+    let Some(file) = &args.adyen else {
+        return Simulator::start(args.port, script).with_context(taken);
+    };
+    let (simulator, config) = adyen::simulate(args.port, "POI-1", script).with_context(taken)?;
+    // A file that is there may hold a real key.
+    std::fs::File::create_new(file)
+        .with_context(|| format!("{} cannot be created: name a new file", file.display()))?
+        .write_all(toml::to_string(&config)?.as_bytes())?;
+    Ok(simulator)
 }
 
 pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
     let behaviour = Arc::new(Mutex::new(Behaviour::Approve));
     let script = behaviour.clone();
     let script = move |_| *script.lock().unwrap_or_else(PoisonError::into_inner);
-    let simulator = Simulator::start(args.port, Box::new(script))
-        .with_context(|| format!("port {} of this machine cannot be listened on", args.port))?;
+    let simulator = start(args, Box::new(script))?;
     let simulator = Arc::new(simulator);
     let tell = Tell { json };
     tell.listens(&simulator);

@@ -233,6 +233,10 @@ pub struct LaneOptions {
     /// POI-1@192.168.1.20:10000.
     #[arg(long, value_name = "NAME@ADDRESS:PORT")]
     pub terminal: Option<TerminalAt>,
+    /// For an Adyen terminal, which speaks HTTPS: a TOML file with key_identifier, key_version, passphrase and
+    /// root_certificate.
+    #[arg(long, value_name = "FILE", requires = "terminal", value_parser = terminal::read_key)]
+    pub terminal_key: Option<Arc<dyn devices::nexo::TerminalTransport>>,
     /// The receipt printer at the lane, which understands ESC/POS: 192.168.1.50 on the network,
     /// /dev/usb/lp0 on USB, serial:/dev/ttyS0:9600 on a serial line; or a file such as ./papers.txt.
     #[arg(long, value_name = "WHERE")]
@@ -298,9 +302,9 @@ async fn start_on(
     let listener: TcpListener = lane_http::bind(port).await.map_err(api_port)?;
     let address = listener.local_addr().map_err(api_port)?;
 
-    let terminal = options.terminal.as_ref();
-    let terminal =
-        terminal.map(|at| Arc::new(NexoTerminal::new(at, &identity)) as Arc<dyn CardTerminal>);
+    let (terminal, key) = (options.terminal.as_ref(), options.terminal_key.clone());
+    let terminal = terminal.map(|at| NexoTerminal::new(at, key, &identity));
+    let terminal = terminal.map(|it| Arc::new(it) as Arc<dyn CardTerminal>);
     let printer = options.printer.as_ref();
     let printer = printer.map(|at| Arc::new(EscposPrinter::new(at)) as Arc<dyn ReceiptPrinter>);
     let lane = Lane::start(LaneParts {

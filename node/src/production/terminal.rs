@@ -2,9 +2,10 @@
 
 use std::net::SocketAddr;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
-use devices::nexo::{Terminal, TerminalSettings, TerminalStyle};
+use devices::nexo::{Terminal, TerminalSettings, TerminalStyle, TerminalTransport};
 use futures::future::BoxFuture;
 use lane::{CardTerminal, Identity, TerminalReach};
 use sale::{CardAnswer, CardAsk, CardStored, LocalTime};
@@ -37,6 +38,14 @@ impl FromStr for TerminalAt {
     }
 }
 
+/// Reads the file of `--terminal-key`. An error does not quote its lines, which hold the passphrase.
+pub fn read_key(file: &str) -> Result<Arc<dyn TerminalTransport>, String> {
+    let text = std::fs::read_to_string(file).map_err(|error| error.to_string())?;
+    let config = toml::from_str(&text).map_err(|error| error.message().to_owned())?;
+    let transport = adyen::AdyenTransport::new(&config).map_err(|error| error.to_string())?;
+    Ok(Arc::new(transport))
+}
+
 /// A terminal that speaks nexo. Each question has a thread of its own, which ends with the process.
 pub struct NexoTerminal {
     name: String,
@@ -48,7 +57,11 @@ pub struct NexoTerminal {
 }
 
 impl NexoTerminal {
-    pub fn new(at: &TerminalAt, lane: &Identity) -> NexoTerminal {
+    pub fn new(
+        at: &TerminalAt,
+        transport: Option<Arc<dyn TerminalTransport>>,
+        lane: &Identity,
+    ) -> NexoTerminal {
         let settings = TerminalSettings {
             address: at.address,
             // A lane that joins anew counts its questions from 1 again.
@@ -70,9 +83,9 @@ impl NexoTerminal {
         };
         NexoTerminal {
             name: at.name.clone(),
-            terminal: Terminal::new(settings),
-            quick: Terminal::new(quick),
-            display: Terminal::new(display),
+            terminal: Terminal::new(settings).over(transport.clone()),
+            quick: Terminal::new(quick).over(transport.clone()),
+            display: Terminal::new(display).over(transport),
         }
     }
 }
@@ -112,6 +125,10 @@ impl CardTerminal for NexoTerminal {
             TerminalReach::Never => terminal.carry_out(&ask, &iso_8601(ask.at), RELEASE),
             TerminalReach::Perhaps => terminal.what_became_of(&ask),
         })
+    }
+
+    fn prompt(&self) -> Option<String> {
+        self.terminal.prompt()
     }
 
     fn show(&self, rows: Vec<String>) -> BoxFuture<'static, bool> {

@@ -681,6 +681,7 @@ impl Inside {
         let register = self.register.shown();
         let cart = register.cart.as_ref();
         LaneView {
+            terminal_prompt: None,
             store: StoreId([9; 16]),
             store_name: self.store.settings.store_name.clone(),
             address: self.store.settings.address.clone(),

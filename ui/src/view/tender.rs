@@ -129,7 +129,14 @@ fn card(c: &mut Canvas<'_>, rect: Rect) {
             format!("{doubt} {hint}")
         }
         (None, true) => c.say("card-cancelling").to_owned(),
-        (None, false) => c.say("card-waiting").to_owned(),
+        (None, false) => {
+            let prompt = c
+                .model
+                .view
+                .as_ref()
+                .and_then(|view| view.terminal_prompt.clone());
+            prompt.unwrap_or_else(|| c.say("card-waiting").to_owned())
+        }
     };
     let font = theme::strong(theme::SIZE_LARGE);
     c.paragraph(below, Align2::LEFT_TOP, &words, font, c.look.choice_ink, 4);

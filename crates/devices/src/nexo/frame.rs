@@ -17,10 +17,18 @@ pub(crate) fn write(stream: &mut impl Write, message: &TerminalMessage) -> io::R
     stream.flush()
 }
 
+pub(crate) fn expects_tls() -> io::Error {
+    io::Error::new(io::ErrorKind::PermissionDenied, "it seems to expect TLS")
+}
+
 /// Reads one message. A connection that ends before or during the message is an error.
 pub(crate) fn read(stream: &mut impl Read) -> io::Result<TerminalMessage> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
+    // The start of a TLS alert.
+    if length.starts_with(&[21, 3]) {
+        return Err(expects_tls());
+    }
     let length = usize::try_from(u32::from_be_bytes(length)).map_err(io::Error::other)?;
     if length > MESSAGE_BYTES_MAX {
         return Err(io::Error::other(

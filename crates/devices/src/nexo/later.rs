@@ -43,7 +43,8 @@ impl Terminal {
         let (sale_id, terminal) = place.split_once('/')?;
         let (poi_id, address) = terminal.rsplit_once('@')?;
         let address: SocketAddr = address.parse().ok()?;
-        let mut there = self.clone();
+        // Only terminals on plain TCP keep cards for later.
+        let mut there = self.clone().over(None);
         there.settings.sale_id = sale_id.to_owned();
         there.settings.poi_id = poi_id.to_owned();
         there.settings.address = address;

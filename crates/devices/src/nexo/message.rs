@@ -275,6 +275,9 @@ pub struct DisplayRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Output {
+    /// True if left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub response_required_flag: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -322,6 +325,46 @@ pub struct PrintOutput {
 pub struct PrintResponse {
     pub document_qualifier: String,
     pub response: Response,
+}
+
+impl DisplayRequest {
+    /// Its text on one line, preferring what is meant for the cashier.
+    pub fn prompt(&self) -> Option<String> {
+        const CHARS_MAX: usize = 160;
+        let outputs = self.display_output.iter();
+        let output =
+            outputs.min_by_key(|output| output.device.as_deref() != Some("CashierDisplay"))?;
+        let rows = output.output_content.output_text.iter();
+        let text = rows
+            .flat_map(|row| row.text.split_whitespace())
+            .collect::<Vec<_>>()
+            .join(" ");
+        (!text.is_empty() && !catalog::holds_card_data(&text))
+            .then(|| text.chars().take(CHARS_MAX).collect())
+    }
+
+    /// The confirmation, if the terminal waits for one.
+    pub fn shown(&self, asked: &Header) -> Option<TerminalAnswer> {
+        let waiting = self
+            .display_output
+            .iter()
+            .filter(|output| output.response_required_flag != Some(false));
+        let output_result: Vec<_> = waiting
+            .map(|output| OutputResult {
+                device: output.device.clone(),
+                info_qualify: output.info_qualify.clone(),
+                response: Response::success(),
+            })
+            .collect();
+        let header = Header {
+            message_type: "Response".to_owned(),
+            ..asked.clone()
+        };
+        (!output_result.is_empty()).then(|| TerminalAnswer {
+            display_response: Some(Outputs { output_result }),
+            ..TerminalAnswer::empty(header)
+        })
+    }
 }
 
 impl PrintRequest {
@@ -385,7 +428,15 @@ pub struct Plain {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Outputs {
-    pub output_result: Vec<Plain>,
+    pub output_result: Vec<OutputResult>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub struct OutputResult {
+    pub device: Option<String>,
+    pub info_qualify: Option<String>,
+    pub response: Response,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

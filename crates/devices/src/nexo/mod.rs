@@ -14,5 +14,5 @@ mod work;
 pub use simulator::{Behaviour, Charge, Losing, Script, Simulator};
 pub use terminal::{
     Approval, PaymentNumber, PaymentOutcome, ReadCard, Terminal, TerminalError, TerminalSettings,
-    TerminalStyle,
+    TerminalStyle, TerminalTransport,
 };

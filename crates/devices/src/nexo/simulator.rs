@@ -10,17 +10,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use money::{Currency, Money};
-use serde_json::Number;
+use serde_json::{Number, Value, json};
 
 use super::frame;
 use super::message::{
     AcquirerData, AmountsReq, AmountsResp, CardData, Category, DiagnosisResponse, Header,
     HostStatus, InstrumentData, MessageReference, OriginalPoiTransaction, OutputContent,
-    OutputText, Outputs, PaymentReceipt, PaymentRequest, PaymentResponse, PaymentResult,
-    PaymentToken, Plain, PoiData, Repeated, RepeatedBody, Response, StatusResponse, TerminalAnswer,
+    OutputText, PaymentReceipt, PaymentRequest, PaymentResponse, PaymentResult, PaymentToken,
+    Plain, PoiData, Repeated, RepeatedBody, Response, StatusResponse, TerminalAnswer,
     TerminalMessage, TerminalRequest, TransactionId,
 };
-use super::terminal::ASK_FOR_TIP;
+use super::terminal::{ASK_FOR_TIP, content};
 use crate::listening::Listening;
 
 /// What the simulator does with a payment.
@@ -114,6 +114,33 @@ fn lock(books: &Mutex<Books>) -> MutexGuard<'_, Books> {
 impl Simulator {
     /// Listens on loopback; port 0 takes any free one.
     pub fn start(port: u16, script: Script) -> io::Result<Simulator> {
+        Simulator::listen(port, script, serve)
+    }
+
+    /// The same behind another transport, which gets each connection and a function that answers a request, or
+    /// returns `None` to hang up.
+    pub fn start_behind(
+        port: u16,
+        script: Script,
+        transport: impl Fn(TcpStream, &dyn Fn(Value) -> Option<Value>) + Send + Sync + 'static,
+    ) -> io::Result<Simulator> {
+        Simulator::listen(port, script, move |stream, books| {
+            transport(
+                stream,
+                &|message| match serde_json::from_value(message).ok()? {
+                    TerminalMessage::Request(request) => Some(json!(reply(&request, books)?)),
+                    TerminalMessage::Answer(_) => None,
+                },
+            );
+        })
+    }
+
+    fn listen(
+        port: u16,
+        script: Script,
+        serve: impl Fn(TcpStream, &Mutex<Books>) + Send + Sync + 'static,
+    ) -> io::Result<Simulator> {
+        let serve = Arc::new(serve);
         let books = Arc::new(Mutex::new(Books {
             script,
             losing: Box::new(|| false),
@@ -129,7 +156,7 @@ impl Simulator {
         let listening = Listening::start(port, move |stream, _| {
             // An offline terminal accepts the connection and never answers.
             if !is_offline.load(Ordering::SeqCst) {
-                let books = seen.clone();
+                let (books, serve) = (seen.clone(), serve.clone());
                 std::thread::spawn(move || serve(stream, &books));
             }
             Ok(())
@@ -175,17 +202,40 @@ impl Simulator {
 fn serve(mut stream: TcpStream, books: &Mutex<Books>) {
     let _ = stream.set_nodelay(true);
     while let Ok(TerminalMessage::Request(request)) = frame::read(&mut stream) {
-        let Some(answer) = answer(&request, books) else {
-            return;
-        };
-        let is_payment = request.message_header.message_category == Category::Payment;
-        if !is_payment && (lock(books).losing)() {
-            return;
+        if request.payment_request.is_some() {
+            // A payment goes on whether or not the lane sees its prompt.
+            let _ = prompt(&mut stream, &request.message_header);
         }
-        if frame::write(&mut stream, &TerminalMessage::Answer(Box::new(answer))).is_err() {
+        if reply(&request, books).is_none_or(|reply| frame::write(&mut stream, &reply).is_err()) {
             return;
         }
     }
+}
+
+fn prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
+    let header = Header {
+        message_class: "Device".to_owned(),
+        message_category: Category::Display,
+        device_id: Some("1".to_owned()),
+        ..payment.clone()
+    };
+    let request = serde_json::from_value(json!({
+        "MessageHeader": header,
+        "DisplayRequest": { "DisplayOutput": [{
+            "ResponseRequiredFlag": false,
+            "Device": "CashierDisplay",
+            "InfoQualify": "Status",
+            "OutputContent": content("Waiting for the PIN"),
+        }] },
+    }))?;
+    frame::write(stream, &TerminalMessage::Request(request))
+}
+
+/// The answer, unless it is lost.
+fn reply(request: &TerminalRequest, books: &Mutex<Books>) -> Option<TerminalMessage> {
+    let answer = answer(request, books)?;
+    let is_lost = request.payment_request.is_none() && (lock(books).losing)();
+    (!is_lost).then(|| TerminalMessage::Answer(Box::new(answer)))
 }
 
 fn failure(condition: &str) -> Response {
@@ -231,8 +281,10 @@ fn answer(request: &TerminalRequest, books: &Mutex<Books>) -> Option<TerminalAns
             lock(books)
                 .shown
                 .extend(texts.map(|text| text.text.clone()));
-            let output_result = outputs.iter().map(|_| plain()).collect();
-            answer.display_response = Some(Outputs { output_result });
+            return request
+                .display_request
+                .as_ref()?
+                .shown(&request.message_header);
         }
     }
     Some(answer)

@@ -5,6 +5,7 @@
 //! under another one, and a lost answer charges nobody twice. Calls block: use a thread that may wait.
 
 use std::net::{SocketAddr, TcpStream};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
@@ -12,6 +13,7 @@ use catalog::Language;
 use i18n::{Text, terminal};
 use money::{Currency, Money};
 use sale::CardTransaction;
+use serde_json::Value;
 
 use super::answer::{outcome, words, worked};
 use super::frame;
@@ -26,6 +28,15 @@ use super::message::{
 /// Has a terminal ask its customer for a tip. The protocol has no field for that; what terminals understand
 /// instead is from Adyen's Terminal API.
 pub(super) const ASK_FOR_TIP: &str = "tenderOption=AskGratuity";
+
+/// Where terminals that speak HTTPS listen.
+const TLS_PORT: u16 = 8443;
+
+/// Carries messages to a terminal that does not take them over plain TCP.
+pub trait TerminalTransport: fmt::Debug + Send + Sync {
+    /// Sends a request and blocks for its response. `PermissionDenied` means a wrong key or certificate.
+    fn exchange(&self, to: &TerminalSettings, request: &Value) -> io::Result<Value>;
+}
 
 /// The address of a terminal, and time limits.
 #[derive(Clone, Debug)]
@@ -131,6 +142,11 @@ pub enum TerminalError {
 impl TerminalError {
     pub fn said(&self, language: Language) -> String {
         match self {
+            TerminalError::Connection(reason)
+                if reason.kind() == io::ErrorKind::PermissionDenied =>
+            {
+                terminal::Untrusted { reason }.said(language)
+            }
             TerminalError::Connection(reason) => terminal::Unreachable { reason }.said(language),
             TerminalError::Answer(lacks) => terminal::OddAnswer { lacks }.said(language),
             TerminalError::Refused(reason) => terminal::Refused { reason }.said(language),
@@ -158,6 +174,9 @@ impl From<io::Error> for TerminalError {
 pub struct Terminal {
     pub(super) settings: TerminalSettings,
     style: TerminalStyle,
+    transport: Option<Arc<dyn TerminalTransport>>,
+    /// Shared by its clones.
+    prompt: Arc<Mutex<Option<String>>>,
 }
 
 /// The number of a payment: at most ten characters, unique among all payments of a lane.
@@ -186,15 +205,31 @@ impl Terminal {
         Terminal {
             settings,
             style: TerminalStyle::default(),
+            transport: None,
+            prompt: Arc::default(),
         }
     }
 
     /// The same terminal with the store's preferences.
     pub fn in_style(&self, style: TerminalStyle) -> Terminal {
         Terminal {
-            settings: self.settings.clone(),
             style,
+            ..self.clone()
         }
+    }
+
+    /// The same terminal over another transport; `None` is plain TCP.
+    pub fn over(self, transport: Option<Arc<dyn TerminalTransport>>) -> Terminal {
+        Terminal { transport, ..self }
+    }
+
+    /// What the terminal wants the cashier to see about the request in progress.
+    pub fn prompt(&self) -> Option<String> {
+        self.prompt.lock().ok()?.clone()
+    }
+
+    fn set_prompt(&self, prompt: Option<String>) {
+        *self.prompt.lock().unwrap_or_else(PoisonError::into_inner) = prompt;
     }
 
     /// The language for staff.
@@ -246,9 +281,35 @@ impl Terminal {
         Ok(stream)
     }
 
-    /// Sends a request and reads its answer. Print requests that arrive before the answer are added to the
-    /// payment's slips; other messages are ignored.
+    /// Sends a request and reads its answer.
     pub(super) fn ask(&self, request: TerminalRequest) -> Result<TerminalAnswer, TerminalError> {
+        if let Some(transport) = &self.transport {
+            let request = serde_json::json!(TerminalMessage::Request(Box::new(request)));
+            let response = transport.exchange(&self.settings, &request)?;
+            return match serde_json::from_value(response).map_err(io::Error::from)? {
+                TerminalMessage::Answer(answer) => Ok(*answer),
+                TerminalMessage::Request(_) => Err(TerminalError::Answer("no response")),
+            };
+        }
+        let answer = self.ask_over_tcp(request);
+        self.set_prompt(None);
+        match answer {
+            Err(TerminalError::Connection(error))
+                if self.settings.address.port() == TLS_PORT
+                    && matches!(
+                        error.kind(),
+                        io::ErrorKind::ConnectionReset | io::ErrorKind::UnexpectedEof
+                    ) =>
+            {
+                Err(frame::expects_tls().into())
+            }
+            answer => answer,
+        }
+    }
+
+    /// Print requests that arrive before the answer are added to the payment's slips, and display requests
+    /// become the prompt; other messages are ignored.
+    fn ask_over_tcp(&self, request: TerminalRequest) -> Result<TerminalAnswer, TerminalError> {
         /// The most other messages before the answer.
         const OTHERS_MAX: usize = 100;
         let expected = request.message_header.clone();
@@ -269,6 +330,12 @@ impl Terminal {
                     }
                 }
                 TerminalMessage::Request(request) => {
+                    if let Some(display) = &request.display_request {
+                        self.set_prompt(display.prompt());
+                        if let Some(answer) = display.shown(&request.message_header) {
+                            frame::write(&mut stream, &TerminalMessage::Answer(Box::new(answer)))?;
+                        }
+                    }
                     let Some(print) = request.print_request else {
                         continue;
                     };
@@ -503,8 +570,13 @@ impl Terminal {
             message_reference: self.reference(number),
             abort_reason: "MerchantAbort".to_owned(),
         });
-        let mut stream = self.connect()?;
-        frame::write(&mut stream, &TerminalMessage::Request(Box::new(request)))?;
+        let message = TerminalMessage::Request(Box::new(request));
+        match &self.transport {
+            Some(transport) => {
+                drop(transport.exchange(&self.settings, &serde_json::json!(message))?)
+            }
+            None => frame::write(&mut self.connect()?, &message)?,
+        }
         Ok(())
     }
 
@@ -513,6 +585,7 @@ impl Terminal {
         let mut request = self.request(Category::Display, number.as_str());
         request.display_request = Some(DisplayRequest {
             display_output: vec![Output {
+                response_required_flag: None,
                 device: Some("CustomerDisplay".to_owned()),
                 info_qualify: Some("Display".to_owned()),
                 output_content: content(text),
@@ -542,7 +615,7 @@ pub(super) fn of_transaction(
     }
 }
 
-fn content(text: &str) -> OutputContent {
+pub(super) fn content(text: &str) -> OutputContent {
     OutputContent {
         output_format: "Text".to_owned(),
         output_text: text

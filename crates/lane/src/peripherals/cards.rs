@@ -53,6 +53,10 @@ pub trait CardTerminal: Send + Sync {
         heard: TerminalReach,
         style: TerminalStyle,
     ) -> BoxFuture<'static, CardAnswer>;
+    /// What it wants the cashier to see right now.
+    fn prompt(&self) -> Option<String> {
+        None
+    }
     /// Shows rows to the customer; whether it could. Takes no longer than a customer notices.
     fn show(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
     /// Has the terminal that read a card charge it, be it this one or that of another lane, unless it did

@@ -184,6 +184,9 @@ impl Lane {
     /// Queues a receipt of any lane for `to`, or if that is empty for the receipt's customer. Answers with the address
     /// once the e-mail is durable.
     pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, Problem> {
+        if catalog::holds_card_data(to) {
+            return Err(self.refusal(sale::Refusal::CardData));
+        }
         self.needs(Role::Cashier)?;
         let (sold, settings) = self
             .receipt(receipt)

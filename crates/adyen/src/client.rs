@@ -1,0 +1,198 @@
+//! The lane's side: one HTTPS request for each message, to a terminal that proves its name.
+
+use std::error::Error;
+use std::sync::Arc;
+use std::{fmt, io};
+
+use devices::nexo::{TerminalSettings, TerminalTransport};
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{self, WebPkiSupportedAlgorithms};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
+};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::envelope::SharedKey;
+use crate::{MESSAGE_BYTES_MAX, REQUEST, RESPONSE, dialect, random};
+
+/// The shared key as it is set at Adyen, and the certificate to trust.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AdyenConfig {
+    pub key_identifier: String,
+    pub key_version: u32,
+    pub passphrase: String,
+    /// The root of Adyen's test or live terminals, as PEM.
+    pub root_certificate: String,
+}
+
+/// The way to Adyen's terminals.
+pub struct AdyenTransport {
+    key: SharedKey,
+    roots: RootCertStore,
+}
+
+impl fmt::Debug for AdyenTransport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("AdyenTransport")
+    }
+}
+
+impl AdyenTransport {
+    pub fn new(config: &AdyenConfig) -> io::Result<AdyenTransport> {
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(
+            CertificateDer::pem_slice_iter(config.root_certificate.as_bytes())
+                .map_while(Result::ok),
+        );
+        if roots.is_empty() {
+            return Err(io::Error::other(
+                "root_certificate holds no certificate: paste the whole text of Adyen's PEM file",
+            ));
+        }
+        Ok(AdyenTransport {
+            key: SharedKey::derive(config),
+            roots,
+        })
+    }
+
+    async fn post(&self, to: &TerminalSettings, sealed: &Value) -> Result<Vec<u8>, Box<dyn Error>> {
+        let provider = Arc::new(crypto::aws_lc_rs::default_provider());
+        let verifier = TerminalVerifier {
+            roots: self.roots.clone(),
+            name: to.poi_id.clone(),
+            algorithms: provider.signature_verification_algorithms,
+        };
+        let tls = ClientConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier))
+            .with_no_client_auth();
+        let client = reqwest::Client::builder()
+            .tls_backend_preconfigured(tls)
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            .connect_timeout(to.connect_limit)
+            .timeout(to.answer_limit)
+            .build()?;
+        let request = client.post(format!("https://{}/nexo/", to.address));
+        let mut response = request.json(sealed).send().await?;
+        let mut body = Vec::new();
+        while let Some(chunk) = response.chunk().await? {
+            body.extend(chunk);
+            if body.len() > MESSAGE_BYTES_MAX {
+                return Err("its answer is too long".into());
+            }
+        }
+        Ok(body)
+    }
+}
+
+impl TerminalTransport for AdyenTransport {
+    fn exchange(&self, to: &TerminalSettings, request: &Value) -> io::Result<Value> {
+        let sent = dialect::request(request)?;
+        let sealed = self.key.seal(REQUEST, &sent, random()?)?;
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let body = runtime
+            .block_on(self.post(to, &sealed))
+            .map_err(|error| root_cause(error.as_ref()))?;
+        if sent[REQUEST]["MessageHeader"]["MessageCategory"] == "Abort" {
+            return Ok(Value::Null);
+        }
+        let body: Value = serde_json::from_slice(&body).unwrap_or_default();
+        if let Some(received) = self.key.open(RESPONSE, &body) {
+            return dialect::response(request, &sent, &received);
+        }
+        // An unsigned rejection is only shown. It never settles a payment.
+        let event = self.key.open(REQUEST, &body).unwrap_or(body);
+        let details = event[REQUEST]["EventNotification"]["EventDetails"].as_str();
+        let reason = details.and_then(|form| dialect::field(form, "message"));
+        let reason =
+            reason.unwrap_or_else(|| "its answer is not signed with the shared key".to_owned());
+        Err(io::Error::new(io::ErrorKind::PermissionDenied, reason))
+    }
+}
+
+fn root_cause(mut error: &dyn Error) -> io::Error {
+    while let Some(source) = error.source() {
+        error = source;
+    }
+    let reason = error.to_string();
+    if reason.contains("certificate") {
+        return io::Error::new(io::ErrorKind::PermissionDenied, reason);
+    }
+    io::Error::other(reason)
+}
+
+/// A terminal is reached by its address, and its certificate names it in the common name, which the usual
+/// check ignores.
+#[derive(Debug)]
+struct TerminalVerifier {
+    roots: RootCertStore,
+    name: String,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+fn terminal_name(certificate: &[u8]) -> Option<String> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    let name = parsed.subject().iter_common_name().next()?.as_str().ok()?;
+    let (name, environment) = name.strip_suffix(".terminal.adyen.com")?.rsplit_once('.')?;
+    matches!(environment, "test" | "live").then(|| name.to_owned())
+}
+
+impl ServerCertVerifier for TerminalVerifier {
+    fn verify_server_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        let parsed = ParsedCertificate::try_from(leaf)?;
+        rustls::client::verify_server_cert_signed_by_trust_anchor(
+            &parsed,
+            &self.roots,
+            intermediates,
+            now,
+            self.algorithms.all,
+        )?;
+        match terminal_name(leaf) {
+            Some(name)
+                if name.eq_ignore_ascii_case(&self.name)
+                    || name == "legacy-terminal-certificate" =>
+            {
+                Ok(ServerCertVerified::assertion())
+            }
+            _ => Err(CertificateError::NotValidForName.into()),
+        }
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls13_signature(message, certificate, signed, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}

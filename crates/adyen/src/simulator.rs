@@ -1,0 +1,126 @@
+//! The simulated terminal of `devices` behind HTTPS, with a new root certificate and shared key.
+
+use std::collections::BTreeSet;
+use std::error::Error;
+use std::io::{self, Read, Write};
+use std::net::TcpStream;
+use std::sync::{Arc, Mutex};
+
+use devices::nexo::{Script, Simulator};
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, KeyPair};
+use rustls::pki_types::PrivateKeyDer;
+use rustls::{ServerConfig, ServerConnection, StreamOwned};
+use serde_json::{Value, json};
+
+use crate::envelope::SharedKey;
+use crate::{AdyenConfig, MESSAGE_BYTES_MAX, REQUEST, RESPONSE, random};
+
+/// Starts a terminal called `name` on loopback, and returns what a lane needs to talk to it.
+pub fn simulate(port: u16, name: &str, script: Script) -> io::Result<(Simulator, AdyenConfig)> {
+    let (tls, root_certificate) = certify(name).map_err(io::Error::other)?;
+    let config = AdyenConfig {
+        key_identifier: "simulator".to_owned(),
+        key_version: 1,
+        passphrase: format!("{:032x}", u128::from_be_bytes(random()?)),
+        root_certificate,
+    };
+    let server = Server {
+        tls: Arc::new(tls),
+        key: SharedKey::derive(&config),
+        seen: Mutex::default(),
+    };
+    // If a connection fails, the other side notices.
+    let simulator = Simulator::start_behind(port, script, move |stream, answer| {
+        drop(server.serve(stream, answer))
+    })?;
+    Ok((simulator, config))
+}
+
+fn certify(name: &str) -> Result<(ServerConfig, String), Box<dyn Error + Send + Sync>> {
+    let (root_key, key) = (KeyPair::generate()?, KeyPair::generate()?);
+    let mut root = CertificateParams::default();
+    root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let root = root.self_signed(&root_key)?;
+    let mut leaf = CertificateParams::default();
+    leaf.distinguished_name.push(
+        DnType::CommonName,
+        format!("{name}.test.terminal.adyen.com"),
+    );
+    let leaf = leaf.signed_by(&key, &root, &root_key)?;
+    let tls = ServerConfig::builder_with_provider(Arc::new(
+        rustls::crypto::aws_lc_rs::default_provider(),
+    ))
+    .with_safe_default_protocol_versions()?
+    .with_no_client_auth()
+    .with_single_cert(
+        vec![leaf.der().clone()],
+        PrivateKeyDer::Pkcs8(key.serialize_der().into()),
+    )?;
+    Ok((tls, root.pem()))
+}
+
+struct Server {
+    tls: Arc<ServerConfig>,
+    key: SharedKey,
+    seen: Mutex<BTreeSet<String>>,
+}
+
+impl Server {
+    fn serve(&self, stream: TcpStream, answer: &dyn Fn(Value) -> Option<Value>) -> io::Result<()> {
+        let connection = ServerConnection::new(self.tls.clone()).map_err(io::Error::other)?;
+        let mut stream = StreamOwned::new(connection, stream);
+        let body = match self.key.open(REQUEST, &read_request(&mut stream)?) {
+            None => rejection("message=Crypto+error"),
+            Some(request) if !self.is_new(&request) => rejection("message=Duplicate+ServiceID"),
+            Some(request) if request[REQUEST]["AbortRequest"].is_object() => String::new(),
+            Some(request) => match answer(request) {
+                Some(response) => self.key.seal(RESPONSE, &response, random()?)?.to_string(),
+                None => return Ok(()),
+            },
+        };
+        let head = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close";
+        write!(
+            stream,
+            "{head}\r\nContent-Length: {}\r\n\r\n{body}",
+            body.len()
+        )?;
+        stream.conn.send_close_notify();
+        stream.flush()
+    }
+
+    fn is_new(&self, request: &Value) -> bool {
+        let header = &request[REQUEST]["MessageHeader"];
+        let id = format!("{}{}", header["SaleID"], header["ServiceID"]);
+        self.seen.lock().is_ok_and(|mut seen| seen.insert(id))
+    }
+}
+
+fn rejection(details: &str) -> String {
+    let event = json!({ "EventToNotify": "Reject", "EventDetails": details });
+    json!({ REQUEST: { "EventNotification": event } }).to_string()
+}
+
+/// Reads until a whole JSON body has followed the head of a POST to `/nexo`.
+fn read_request(stream: &mut impl Read) -> io::Result<Value> {
+    let (mut bytes, mut chunk) = (Vec::new(), [0; 4096]);
+    while let count @ 1.. = stream.read(&mut chunk)? {
+        bytes.extend(&chunk[..count]);
+        if bytes.len() > MESSAGE_BYTES_MAX {
+            break;
+        }
+        let mut headers = [httparse::EMPTY_HEADER; 32];
+        let mut head = httparse::Request::new(&mut headers);
+        if let httparse::Status::Complete(length) = head.parse(&bytes).map_err(io::Error::other)? {
+            if !matches!(
+                (head.method, head.path),
+                (Some("POST"), Some("/nexo" | "/nexo/"))
+            ) {
+                break;
+            }
+            if let Ok(body) = serde_json::from_slice(&bytes[length..]) {
+                return Ok(body);
+            }
+        }
+    }
+    Err(io::ErrorKind::InvalidData.into())
+}

@@ -1,0 +1,128 @@
+use std::sync::Arc;
+use std::time::Duration;
+
+use devices::nexo::{
+    Behaviour, PaymentNumber, PaymentOutcome, Simulator, Terminal, TerminalSettings,
+};
+use money::{Currency, Money};
+use serde_json::json;
+
+use super::*;
+
+const NAME: &str = "P400Plus-123456789";
+const TIME: &str = "2026-11-27T10:00:00Z";
+
+fn started() -> (Simulator, AdyenConfig) {
+    simulate(0, NAME, Box::new(|_| Behaviour::DropAfter)).unwrap()
+}
+
+fn terminal(simulator: &Simulator, name: &str, config: &AdyenConfig) -> Terminal {
+    let limit = Duration::from_secs(30);
+    let settings = TerminalSettings {
+        address: simulator.address(),
+        sale_id: "1".to_owned(),
+        poi_id: name.to_owned(),
+        connect_limit: limit,
+        answer_limit: limit,
+        doubt_limit: limit,
+        ask_again_every: Duration::from_millis(10),
+    };
+    Terminal::new(settings).over(Some(Arc::new(AdyenTransport::new(config).unwrap())))
+}
+
+#[test]
+fn the_envelope_is_what_openssl_computes() {
+    let config = AdyenConfig {
+        passphrase: "correct horse".to_owned(),
+        ..started().1
+    };
+    let (key, message) = (envelope::SharedKey::derive(&config), json!({ REQUEST: {} }));
+    let mut sealed = key.seal(REQUEST, &message, [7; 16]).unwrap();
+    assert_eq!(
+        sealed[REQUEST]["NexoBlob"],
+        "SX1wL7Ggn+HtXsdhE0Ouw3c2UO1qesZ1cp5ay0xplP4="
+    );
+    assert_eq!(
+        sealed[REQUEST]["SecurityTrailer"]["Hmac"],
+        "bpWjk5JBN4bNQ4l8y7NUWCzopzdu/Lwy2inDqIitBIw="
+    );
+    assert_eq!(key.open(REQUEST, &sealed), Some(message));
+    sealed[REQUEST]["SecurityTrailer"]["Hmac"] = sealed[REQUEST]["NexoBlob"].clone();
+    assert_eq!(key.open(REQUEST, &sealed), None);
+}
+
+#[test]
+fn m22_a_lost_answer_over_tls_charges_once() {
+    let (simulator, config) = started();
+    let terminal = terminal(&simulator, NAME, &config);
+    for number in [1, 2].map(PaymentNumber::new) {
+        terminal.login(&PaymentNumber::new(0), TIME, "1").unwrap();
+        let outcome = terminal.pay(&number, Money::from_minor(1099, Currency::USD), None, TIME);
+        assert!(
+            matches!(outcome, PaymentOutcome::Approved(_)),
+            "{outcome:?}"
+        );
+        terminal.abort(&number).unwrap();
+    }
+    assert_eq!(simulator.charges().len(), 2);
+}
+
+#[test]
+fn m22_a_wrong_name_root_or_key_is_explained() {
+    let (simulator, config) = started();
+    let AdyenConfig {
+        passphrase,
+        root_certificate,
+        ..
+    } = started().1;
+    let check = |terminal: Terminal, expected: &str| {
+        let error = terminal
+            .login(&PaymentNumber::new(0), TIME, "1")
+            .unwrap_err()
+            .to_string();
+        assert!(
+            error.contains(expected) && error.contains("--terminal-key"),
+            "{error}"
+        );
+    };
+    check(
+        terminal(&simulator, "P400Plus-1", &config),
+        "NotValidForName",
+    );
+    check(terminal(&simulator, NAME, &config).over(None), "TLS");
+    check(
+        terminal(
+            &simulator,
+            NAME,
+            &AdyenConfig {
+                root_certificate,
+                ..config.clone()
+            },
+        ),
+        "peer certificate",
+    );
+    check(
+        terminal(
+            &simulator,
+            NAME,
+            &AdyenConfig {
+                passphrase,
+                ..config
+            },
+        ),
+        "Crypto error",
+    );
+}
+
+#[test]
+fn slips_and_reasons_are_decoded() {
+    let mut value = json!([
+        { "Text": "name=TOTAL&value=%e2%82%ac%2010.99&key=totalAmount" },
+        { "AdditionalResponse": "expiryYear=2030&refusalReason=Not%20enough%20balance" },
+    ]);
+    dialect::translate(&mut value);
+    assert_eq!(
+        value,
+        json!([{ "Text": "TOTAL € 10.99" }, { "AdditionalResponse": "Not enough balance" }])
+    );
+}
