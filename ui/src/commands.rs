@@ -118,6 +118,7 @@ pub enum Action {
     PayOut,
     CountDrawer,
     OpenDay,
+    ConfirmDate,
     ReportX,
     ReportZ,
     CloseDay,
@@ -134,6 +135,7 @@ pub enum Action {
     CreditNote,
     Account,
     Cheque,
+    FoodStamps,
     ForeignCash,
     /// The price with another tender.
     PriceWith,
@@ -377,6 +379,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Invite, "do-invite", Icon::MonitorUp).within(&[Menu::Day]).by(Role::Manager).gives(&["invite"]),
     row(Action::ImportGoods, "do-import", Icon::FileInput).within(&[Menu::Day]).by(Role::Manager)
         .gives(&["goods-files", "import-goods"]),
+    row(Action::ConfirmDate, "do-confirm-date", Icon::Sun).within(&[Menu::Day]).gives(&["confirm-date"]),
 
     row(Action::GiftCard, "do-gift-card", Icon::Gift).within(&[Menu::Pay]).gives(&["tender", "gift-card"]),
     row(Action::Points, "do-points", Icon::Star).within(&[Menu::Pay]).gives(&["tender"]),
@@ -385,6 +388,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Account, "do-account", Icon::UserCheck).within(&[Menu::Pay]).gives(&["tender"]),
     row(Action::Cheque, "do-cheque", Icon::PenLine).within(&[Menu::Pay]).gives(&["tender"]),
     row(Action::ForeignCash, "do-foreign-cash", Icon::Globe).within(&[Menu::Pay]).gives(&["tender"]),
+    row(Action::FoodStamps, "do-food-stamps", Icon::Ticket).within(&[Menu::Pay]).gives(&["tender"]),
     row(Action::PriceWith, "do-price-with", Icon::Tag).within(&[Menu::Pay]).gives(&["quote"]),
     row(Action::RefundOtherwise, "do-refund-otherwise", Icon::Undo2).within(&[Menu::Pay]).by(Role::Manager)
         .gives(&["refund-otherwise"]),

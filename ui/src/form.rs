@@ -8,7 +8,7 @@ use catalog::{CustomerField, CustomerId, Language};
 use money::{Currency, Money};
 use sale::{Command, CountedCash, DocumentKind, PayWith, Pin, StockWork};
 
-use crate::numbers::{pieces, plain, total};
+use crate::numbers::{day, pieces, plain, total};
 use crate::words::{fill, say};
 use api::{FirstGoods, Query};
 
@@ -70,6 +70,8 @@ pub enum Purpose {
     Voucher,
     CreditNote,
     Cheque,
+    FoodStamps,
+    ConfirmDate,
     ForeignCash {
         currencies: Vec<Currency>,
     },
@@ -332,6 +334,8 @@ impl Purpose {
             Purpose::Voucher => "do-voucher",
             Purpose::CreditNote => "do-credit-note",
             Purpose::Cheque => "do-cheque",
+            Purpose::FoodStamps => "do-food-stamps",
+            Purpose::ConfirmDate => "do-confirm-date",
             Purpose::ForeignCash { .. } => "do-foreign-cash",
             Purpose::PriceWith => "do-price-with",
             Purpose::RefundOtherwise => "do-refund-otherwise",
@@ -458,7 +462,8 @@ impl Purpose {
     fn fields_of_money(&self, f: Fields) -> Option<Vec<Field>> {
         let amount = || f.optional("ask-amount", FieldKind::Number);
         Some(match self {
-            Purpose::PayAccount => vec![amount()],
+            Purpose::PayAccount | Purpose::FoodStamps => vec![amount()],
+            Purpose::ConfirmDate => vec![f.text("ask-today"), f.text("ask-time")],
             Purpose::GiftCard => vec![f.text("ask-gift-card"), amount()],
             Purpose::Voucher => vec![f.text("ask-voucher"), amount()],
             Purpose::CreditNote => vec![f.text("ask-credit-note")],
@@ -656,6 +661,7 @@ impl Purpose {
             Purpose::GiftCard => tender(PayWith::GiftCard { number: number() }, some(values, 1)),
             Purpose::Voucher => tender(PayWith::Voucher { number: number() }, some(values, 1)),
             Purpose::CreditNote => tender(PayWith::StoreCredit { number: number() }, None),
+            Purpose::FoodStamps => tender(PayWith::FoodStamps, some(values, 0)),
             Purpose::Cheque => tender(PayWith::Cheque { number: number() }, some(values, 1)),
             Purpose::ForeignCash { .. } => {
                 tender(PayWith::ForeignCash { currency: number() }, some(values, 1))
@@ -688,6 +694,10 @@ impl Purpose {
 
     fn of_people(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
+            Purpose::ConfirmDate => Command::ConfirmDate {
+                day: sale::BusinessDay(day(&text(values, 0), language).unwrap_or_default()),
+                time: text(values, 1).replace(['.', ',', 'h'], ":"),
+            },
             Purpose::AssignDrawer => Command::AssignDrawer {
                 employee: text(values, 0).as_str().into(),
             },

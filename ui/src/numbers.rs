@@ -67,11 +67,10 @@ fn sign(currency: Currency) -> String {
 }
 
 /// The notes a customer is likely to hand over: the next multiples of 5, 10, 20, 50 and 100 units,
-/// smallest first, each once, none equal to `due` itself. For a currency without minor units the
-/// steps are a hundred times as large.
+/// smallest first, each once, none equal to `due` itself. The steps grow with the currency's
+/// numbers.
 pub fn suggested_cash(due: Money) -> Vec<Money> {
-    let digits = due.currency().minor_digits();
-    let unit = if digits == 0 { 100 } else { 10_i64.pow(digits) };
+    let unit = due.currency().like_dollars(1);
     let mut amounts: Vec<i64> = [5, 10, 20, 50, 100]
         .into_iter()
         .map(|step| step * unit)
@@ -98,13 +97,13 @@ pub fn pieces(currency: Currency) -> Vec<i64> {
             10_000, 5_000, 2_000, 1_000, 500, 200, 100, 50, 20, 10, 5, 2, 1,
         ],
     };
+    let cent = currency.like_dollars(1) / 100;
+    if cent > 1 {
+        return hundredths.iter().map(|value| value * cent).collect();
+    }
     match currency.minor_digits() {
         0 => [10_000, 5_000, 2_000, 1_000, 500, 100, 50, 10, 5, 1].into(),
-        2 => hundredths.to_vec(),
-        digits => hundredths
-            .iter()
-            .map(|value| value * 10_i64.pow(digits.saturating_sub(2)))
-            .collect(),
+        _ => hundredths.to_vec(),
     }
 }
 

@@ -9,6 +9,8 @@
 //! `compare-codes.py` in this crate's folder compares what is read from thousands of random codes with another
 //! parser.
 
+use std::cmp::Reverse;
+
 use crate::{CodeError, Gtin};
 
 /// The longest scan that is read, in characters: a DataMatrix can hold more than any till needs.
@@ -20,6 +22,16 @@ const SEPARATOR: char = '\u{1d}';
 /// Symbology identifiers after which element strings come: GS1-128, GS1 DataBar, GS1 DataMatrix,
 /// GS1 QR Code, GS1 DotCode. Source: ISO/IEC 15424.
 const GS1_SYMBOLOGIES: [&str; 5] = ["]C1", "]e0", "]d2", "]Q3", "]J1"];
+
+/// What scanners and their drivers write for the separator.
+const SEPARATOR_NAMES: [&str; 14] = [
+    "<GS>", "<gs>", "{GS}", "[GS]", "<FNC1>", "{FNC1}", "[FNC1]", "Alt0029", "Alt029", "^]",
+    "\\x1d", "\\u001d", "↔", "␝",
+];
+/// What may be left of a separator, but may also be part of a value.
+const SEPARATOR_REMAINS: [&str; 6] = ["0029", "029", "%1D", "GS", "F8", ""];
+/// The most elements that are tried in the search for lost separators.
+const TRIES_MAX: usize = 2000;
 
 /// One application identifier and its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -218,6 +230,91 @@ fn transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
     Ok(elements)
 }
 
+/// Reads transmitted elements whose separators may have been replaced or lost. A value is only split where that
+/// uncovers a date or a weight: a lot may well contain `21`, but hardly ends in `17` and a valid date.
+fn repaired(text: &str) -> Result<Vec<Element>, CodeError> {
+    let literal = transmitted(&with_separators(text)).or_else(|_| transmitted(text));
+    let known = literal.as_deref().map_or(0, evidence);
+    let better = splits(text)
+        .into_iter()
+        .filter(|split| evidence(split) > known);
+    let best = better.min_by_key(|split| (Reverse(evidence(split)), split.len()));
+    best.map_or(literal, Ok)
+}
+
+/// How much speaks for a reading: the elements in it that rarely occur by chance.
+fn evidence(elements: &[Element]) -> usize {
+    let is_weight = |e: &Element| matches!(e.ai.as_bytes(), [b'3', b'1' | b'2', b'0', b'0'..=b'3']);
+    let is_weighed = elements.iter().any(is_weight);
+    let points = elements.iter().map(|element| match element.ai.as_str() {
+        "17" => 2,
+        "11" | "13" | "15" | "16" => 1,
+        ai => usize::from(is_weight(element) || (is_weighed && ai.starts_with("392"))),
+    });
+    points.sum()
+}
+
+/// Puts separators in place of their names, and of ASCII characters that no value can have.
+fn with_separators(text: &str) -> String {
+    let separator = SEPARATOR.to_string();
+    let names = SEPARATOR_NAMES.iter();
+    let text = names.fold(text.to_owned(), |text, name| text.replace(name, &separator));
+    text.replace(|c: char| c.is_ascii() && !is_set_82(c), &separator)
+}
+
+/// Every way to read an item's code if its separators were lost; none if one of them arrived.
+fn splits(text: &str) -> Vec<Vec<Element>> {
+    let text = with_separators(text);
+    let text = text.trim_matches(SEPARATOR);
+    let mut found = Vec::new();
+    if !text.contains(SEPARATOR) && !text.starts_with(['8', '2']) {
+        split(text, &[], &mut found, &mut 0);
+    }
+    found
+}
+
+fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &mut usize) {
+    if text.is_empty() {
+        return found.push(before.to_vec());
+    }
+    let Ok((ai, rest)) = identifier(text) else {
+        return;
+    };
+    let on_goods = [
+        "01", "1", "20", "21", "22", "240", "241", "30", "31", "32", "39", "42", "700", "710",
+        "711", "712", "713", "714", "715", "91",
+    ];
+    if !on_goods.iter().any(|start| ai.starts_with(start)) || before.iter().any(|e| e.ai == ai) {
+        return;
+    }
+    let rule = rule(ai);
+    for length in rule.length_min..=rule.length_max {
+        *tries += 1;
+        let Some((value, after)) = rest.split_at_checked(length).filter(|_| *tries < TRIES_MAX)
+        else {
+            return;
+        };
+        let Ok(element) = checked(ai, value) else {
+            return;
+        };
+        let elements = [before, &[element]].concat();
+        let rests = SEPARATOR_REMAINS
+            .iter()
+            .filter_map(|left| after.strip_prefix(left));
+        for rest in rests.chain(after.strip_prefix(|c: char| !c.is_ascii_alphanumeric())) {
+            split(rest, &elements, found, tries);
+        }
+    }
+}
+
+/// The lots in all readings of a code.
+pub(crate) fn lots(text: &str) -> Vec<String> {
+    let bare = without_symbology(text);
+    let read = [elements(text).and_then(Result::ok), transmitted(bare).ok()];
+    let all = read.into_iter().flatten().chain(splits(bare)).flatten();
+    all.filter(|e| e.ai == "10").map(|e| e.value).collect()
+}
+
 /// Reads elements as people write them: `(01)09521234543213(10)ABC`.
 fn bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
     let mut elements = Vec::new();
@@ -336,7 +433,7 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     if let Some(rest) = GS1_SYMBOLOGIES.iter().find_map(|id| text.strip_prefix(id)) {
         return Some(match rest.starts_with("http") {
             true => digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned()))),
-            false => transmitted(rest),
+            false => repaired(rest),
         });
     }
     if text.starts_with('(') {
@@ -348,13 +445,17 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
             digital_link(plain).unwrap_or_else(|| Err(CodeError::NotACode(plain.to_owned()))),
         );
     }
+    let led = SEPARATOR_NAMES
+        .iter()
+        .find_map(|name| text.strip_prefix(name));
+    let text = led.unwrap_or(text);
     let bare = text.strip_prefix("01").is_some_and(|rest| {
         rest.len() > 14
             && rest.get(..14).is_some_and(|gtin| {
                 gtin.bytes().all(|b| b.is_ascii_digit()) && Gtin::parse(gtin).is_ok()
             })
     });
-    (bare || text.contains(SEPARATOR)).then(|| transmitted(text))
+    (bare || text.contains(SEPARATOR)).then(|| repaired(text))
 }
 
 /// The text without the symbology identifier (`]E0`, `]C0`, …) that a scanner may send first.

@@ -110,7 +110,7 @@ pub struct Item {
     pub description: String,
     pub department: DepartmentId,
     pub brand: Option<String>,
-    /// Each, or Kilogram for what is weighed.
+    /// The unit that its price is for.
     pub sold_by: Unit,
     /// The regular price per piece, kilogram or pound.
     pub price: Money,

@@ -15,7 +15,9 @@ mod item;
 mod mail;
 mod people;
 mod record;
+mod restrictions;
 mod scan;
+mod scanner;
 mod settings;
 mod tender_rule;
 
@@ -38,7 +40,9 @@ pub use item::{
 pub use mail::{MailSecurity, MailServer};
 pub use people::{Employee, EmployeeId, Role, RoleLimits};
 pub use record::{BookVersion, Recall, Record, Reference};
+pub use restrictions::{GoodsFilter, SalesBan};
 pub use scan::{CodeRules, CouponCode, Marks, ScannedCode, ScannedItem};
+pub use scanner::{completed_codes, possible_lots, retyped_codes};
 pub use settings::{
     ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth, Settings,
     TaxRounding, UnreceiptedReturns, plain_brand,

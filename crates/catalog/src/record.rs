@@ -79,7 +79,12 @@ impl Recall {
 
     /// Whether goods of this lot must not be sold.
     pub fn covers(&self, lot: Option<&str>) -> bool {
-        self.all_lots || lot.is_some_and(|lot| self.lots.iter().any(|recalled| recalled == lot))
+        self.all_lots
+            || lot.is_some_and(|lot| {
+                self.lots
+                    .iter()
+                    .any(|recalled| recalled.eq_ignore_ascii_case(lot))
+            })
     }
 }
 

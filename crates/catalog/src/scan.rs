@@ -322,10 +322,16 @@ fn of_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCod
     Ok(item.into())
 }
 
-/// Net weight in kilograms, AI 310n, or else in pounds, AI 320n, to the thousandth; finer than that is rounded
-/// half up.
+/// Net weight in kilograms, AI 310n, or pounds, AI 320n; or else metres, AI 311n, or litres, AI 315n. It is
+/// rounded half up to the thousandth.
 fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
-    let mut units = [("310", Unit::Kilogram), ("320", Unit::Pound)].into_iter();
+    let mut units = [
+        ("310", Unit::Kilogram),
+        ("320", Unit::Pound),
+        ("311", Unit::Metre),
+        ("315", Unit::Litre),
+    ]
+    .into_iter();
     let found = units.find_map(|(ai, unit)| Some((scaled(elements, ai)?, unit)));
     let Some(((found, decimals), unit)) = found else {
         return Ok(None);

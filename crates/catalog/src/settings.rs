@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::mail::MailServer;
-use crate::{EmbeddedLayout, Language, Role, RoleLimits, TenderRule};
+use crate::{EmbeddedLayout, Language, Role, RoleLimits, SalesBan, TenderRule};
 
 /// The settings of a store. What is left out has its default: `false`, 0 or empty, unless another one is named.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -122,7 +122,10 @@ pub struct Settings {
     pub part_returns: PartReturns,
     /// The limits of returns without a receipt.
     #[serde(skip_serializing_if = "UnreceiptedReturns::is_default")]
-    pub unreceipted_returns: UnreceiptedReturns,
+    pub unreceipted_returns: Box<UnreceiptedReturns>,
+    /// Hours and days in which some goods may not be sold.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_sold: Vec<SalesBan>,
 }
 
 /// What is refunded for some pieces of a line whose pieces cost differently because of promotions. All of them
@@ -149,17 +152,23 @@ impl PartReturns {
 #[serde(default, deny_unknown_fields)]
 pub struct UnreceiptedReturns {
     /// The most for one return, in minor units; 0 if nothing is taken back without a receipt.
+    /// By default 50 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
-    pub return_max_minor: i64,
+    pub return_max_minor: Option<i64>,
     /// The most to one customer, or on one document, on a business day, in minor units.
+    /// By default 100 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
-    pub day_max_minor: i64,
+    pub day_max_minor: Option<i64>,
     /// The tenders that the refund may use: `cash`, `store-credit` or `account`.
     #[schemars(extend("items" = { "enum": UnreceiptedReturns::TENDERS }))]
     pub tenders: BTreeSet<String>,
     /// The most that is given back in cash for one return, in minor units.
+    /// By default 50 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
-    pub cash_max_minor: i64,
+    pub cash_max_minor: Option<i64>,
 }
 
 impl UnreceiptedReturns {
@@ -170,6 +179,24 @@ impl UnreceiptedReturns {
         *self == UnreceiptedReturns::default()
     }
 
+    /// `cash_max_minor`, or its default in a currency.
+    pub fn cash_max(&self, currency: Currency) -> i64 {
+        self.cash_max_minor
+            .unwrap_or_else(|| currency.like_dollars(50))
+    }
+
+    /// `day_max_minor`, or its default in a currency.
+    pub fn day_max(&self, currency: Currency) -> i64 {
+        self.day_max_minor
+            .unwrap_or_else(|| currency.like_dollars(100))
+    }
+
+    /// `return_max_minor`, or its default in a currency.
+    pub fn return_max(&self, currency: Currency) -> i64 {
+        self.return_max_minor
+            .unwrap_or_else(|| currency.like_dollars(50))
+    }
+
     /// Whether the limits are valid and each tender can refund money.
     pub fn is_sound(&self) -> bool {
         let limits = [
@@ -178,18 +205,18 @@ impl UnreceiptedReturns {
             self.cash_max_minor,
         ];
         let mut tenders = self.tenders.iter().map(String::as_str);
-        limits.iter().all(|limit| *limit >= 0) && tenders.all(|t| Self::TENDERS.contains(&t))
+        limits.iter().flatten().all(|limit| *limit >= 0)
+            && tenders.all(|t| Self::TENDERS.contains(&t))
     }
 }
 
 impl Default for UnreceiptedReturns {
-    /// 50.00 a return, 100.00 a day, in cash.
     fn default() -> UnreceiptedReturns {
         UnreceiptedReturns {
-            return_max_minor: 5_000,
-            day_max_minor: 10_000,
+            return_max_minor: None,
+            day_max_minor: None,
             tenders: ["cash".to_owned()].into(),
-            cash_max_minor: 5_000,
+            cash_max_minor: None,
         }
     }
 }
@@ -208,8 +235,10 @@ pub struct OfflineCards {
     #[schemars(range(max = OfflineCards::PAYMENTS_MAX))]
     pub payments_max: u32,
     /// The most for all of them together, in minor units.
+    /// By default 200 dollars, or a similar round amount in the store's currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
-    pub sum_max_minor: i64,
+    pub sum_max_minor: Option<i64>,
 }
 
 impl OfflineCards {
@@ -220,10 +249,16 @@ impl OfflineCards {
     /// The most payments that a lane may hold until they are charged.
     pub const PAYMENTS_MAX: u32 = 1_000;
 
+    /// `sum_max_minor`, or its default in a currency.
+    pub fn sum_max(&self, currency: Currency) -> i64 {
+        self.sum_max_minor
+            .unwrap_or_else(|| currency.like_dollars(200))
+    }
+
     /// Whether the limits are valid and no brand has two.
     pub fn is_sound(&self) -> bool {
         let plain: BTreeSet<String> = self.brands.keys().map(|name| plain_brand(name)).collect();
-        let limits = self.brands.values().chain([&self.sum_max_minor]);
+        let limits = self.brands.values().chain(&self.sum_max_minor);
         plain.len() == self.brands.len()
             && !plain.contains("")
             && self.payments_max <= Self::PAYMENTS_MAX
@@ -241,12 +276,12 @@ impl OfflineCards {
 }
 
 impl Default for OfflineCards {
-    /// None. A store that names brands takes ten payments and 200.00 at a lane.
+    /// None. A store that names brands takes ten payments at a lane.
     fn default() -> OfflineCards {
         OfflineCards {
             brands: BTreeMap::new(),
             payments_max: 10,
-            sum_max_minor: 20_000,
+            sum_max_minor: None,
         }
     }
 }
@@ -404,7 +439,8 @@ impl Default for Settings {
             points: PointsWorth::default(),
             account_limit_minor: None,
             part_returns: PartReturns::Prorated,
-            unreceipted_returns: UnreceiptedReturns::default(),
+            unreceipted_returns: Box::default(),
+            not_sold: Vec::new(),
         }
     }
 }
@@ -466,6 +502,8 @@ pub enum Permission {
     CloseDay,
     /// Closing the business day of the whole store.
     CloseStore,
+    /// Setting a lane's date back, or changing it when the lane has not asked.
+    SetClock,
     /// Opening a drawer with a float.
     OpenDrawer,
     /// Assigning a drawer to a cashier.
@@ -551,6 +589,7 @@ impl Permission {
             | Permission::LeaveCard => Role::Supervisor,
             Permission::CloseDay
             | Permission::CloseStore
+            | Permission::SetClock
             | Permission::ReportZ
             | Permission::ReturnUnreceipted
             | Permission::RefundOtherwise

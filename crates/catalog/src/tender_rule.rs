@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::GoodsFilter;
+
 /// The rule for one kind of tender. Without one, it may pay any amount up to what is due; cash of any currency
 /// may be more, and change is given.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -24,6 +26,12 @@ pub struct TenderRule {
     /// Whether it must pay all that is still due.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub whole: bool,
+    /// The only goods that it may pay for. `food-stamps` are accepted once this or `except` is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub only: Option<GoodsFilter>,
+    /// Goods that it may not pay for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub except: Option<GoodsFilter>,
 }
 
 fn is_zero(minor: &i64) -> bool {
@@ -32,7 +40,7 @@ fn is_zero(minor: &i64) -> bool {
 
 impl TenderRule {
     /// The kinds of tender that can have a rule.
-    pub const KINDS: [&str; 9] = [
+    pub const KINDS: [&str; 10] = [
         "cash",
         "foreign-cash",
         "voucher",
@@ -42,9 +50,15 @@ impl TenderRule {
         "account",
         "points",
         "card",
+        "food-stamps",
     ];
     /// Those that can be more than what is due.
     pub const KINDS_OVER: [&str; 4] = ["cash", "foreign-cash", "voucher", "cheque"];
+
+    /// Whether there are goods that it may not pay for.
+    pub fn is_restricted(&self) -> bool {
+        self.only.is_some() || self.except.is_some()
+    }
 
     /// Whether the rule makes sense for this kind of tender.
     pub fn is_sound(&self, kind: &str) -> bool {

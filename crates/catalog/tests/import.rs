@@ -253,7 +253,7 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     );
     check(
         "2,,,,B,x,1,,dozen,,",
-        "line 3, sold_by 'dozen': write each, kg or lb",
+        "line 3, sold_by 'dozen': write each, kg, lb, m, l or h",
     );
     check(
         "2,,,,B,x,,1,each,,",

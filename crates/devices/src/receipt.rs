@@ -278,7 +278,7 @@ impl Paper {
                 self.detail(&detail);
             }
             if let Tender::Card { amount, card } = tender {
-                self.charged(card, amount.is_negative());
+                self.charged(card, tender.surcharge(), amount.is_negative());
             }
         }
         self.amount(Emphasis::Bold, words.say(paper::CHANGE), receipt.change);
@@ -306,18 +306,24 @@ impl Paper {
         }
     }
 
-    /// The approval of a card payment, and the tip if there is one.
-    fn charged(&mut self, card: &CardPaid, is_back: bool) {
+    /// The approval of a card payment, and any tip or surcharge.
+    fn charged(&mut self, card: &CardPaid, surcharge: Option<Money>, is_back: bool) {
         let (words, approval) = (self.words, &card.approval);
         if let Some(text) = approval_text(approval, words) {
             self.detail(&text);
         }
-        if let Some(tip) = card.tip() {
-            let (phrase, tip) = match is_back {
-                true => (paper::CARD_REFUNDED, -tip),
-                false => (paper::CHARGED, tip),
+        let tip = card.tip().map(|tip| if is_back { -tip } else { tip });
+        for (phrase, extra) in [(paper::TIP, tip), (paper::SURCHARGE, surcharge)] {
+            if let Some(extra) = extra {
+                self.amount(Emphasis::Plain, words.say(phrase), extra);
+            }
+        }
+        if tip.or(surcharge).is_some() {
+            let phrase = if is_back {
+                paper::CARD_REFUNDED
+            } else {
+                paper::CHARGED
             };
-            self.amount(Emphasis::Plain, words.say(paper::TIP), tip);
             self.amount(Emphasis::Plain, words.say(phrase), approval.amount);
         }
     }
@@ -504,6 +510,7 @@ fn tender_detail(tender: &Tender, words: Words) -> Option<String> {
             }
             .said(words.0),
         ),
+        Tender::FoodStamps { .. } => None,
         Tender::Cheque { number, .. } => Some(number.clone()),
         Tender::StoreCredit { number, .. } => {
             let number = sale::credit_note_label(number);

@@ -91,6 +91,9 @@ impl Paper<'_> {
         if tally.tips.count != 0 {
             self.sum(paper::TIPS_BESIDES, &tally.tips);
         }
+        if tally.surcharges.count != 0 {
+            self.sum(paper::SURCHARGES, &tally.surcharges);
+        }
         self.section(paper::DRAWER);
         self.sum(paper::FLOATS, &tally.floats);
         self.sum(paper::PAID_IN, &tally.paid_in);

@@ -126,6 +126,16 @@ fn is_loopback(url: &Url) -> bool {
 
 #[async_trait]
 impl HqLink for HttpHqLink {
+    /// Every HTTP answer carries the date, whatever its status.
+    async fn time_ms(&self) -> Option<u64> {
+        let answer = self.client.head(self.base.clone()).send().await.ok()?;
+        let date = answer.headers().get(reqwest::header::DATE)?;
+        let time = jiff::fmt::rfc2822::DateTimeParser::new()
+            .parse_timestamp(date)
+            .ok()?;
+        u64::try_from(time.as_millisecond()).ok()
+    }
+
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let url = self.url(&format!("v1/stores/{}/batches", batch.store))?;
         let body = wire::encode(&batch).map_err(|error| HqLinkError::Refused(error.to_string()))?;

@@ -217,3 +217,12 @@ async fn a_store_asks_about_receipts() {
     let kept = link.hold_return(store, keep()).await;
     assert!(matches!(kept, Err(HqLinkError::Refused(_))), "{kept:?}");
 }
+
+#[tokio::test]
+async fn the_time_is_read_from_any_answer() {
+    let date = [("date", "Fri, 27 Nov 2026 10:00:00 GMT")];
+    let url =
+        serve(Router::new().fallback(move || async move { (StatusCode::NOT_FOUND, date) })).await;
+    let link = HttpHqLink::new(&url, "secret").unwrap();
+    assert_eq!(link.time_ms().await, Some(1_795_773_600_000));
+}

@@ -59,10 +59,11 @@ pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant,
         mut identity,
         journal,
         state: db,
+        time,
         ..
     } = folder;
     let state = db.reader();
-    let stamps = HybridClock::of(identity.lane, &journal, clock.clone())?;
+    let stamps = HybridClock::of(identity.lane, &journal, time.machine())?;
     let run = run_id(providers.random.as_ref());
     let judge = Box::new(fork_rescue::judge(journal.clone(), state.clone()));
     let (run_registry, questions) = RunRegistry::new(clock.clone(), run, judge);
@@ -106,6 +107,7 @@ pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant,
         journal,
         state,
         tentative,
+        time,
         stamps,
         links,
         contacts,

@@ -5,6 +5,7 @@
 
 mod access;
 mod audit_trail;
+mod clock;
 mod close;
 mod cluster;
 mod guesses;
@@ -120,6 +121,8 @@ struct Core {
     /// This process: another one, with a copy of the disk, has another number.
     run: Run,
     clock: SharedClock,
+    /// The same clock, to correct it and to ask whether it can be trusted.
+    time: Arc<clock::LaneClock>,
     network: SharedNetwork,
     disk: SharedDisk,
     journal: Journal,

@@ -24,6 +24,7 @@ pub struct LaneQueries<'a> {
     tables: &'a LaneTables<'a>,
     lane: LaneId,
     network: SharedNetwork,
+    time: Arc<crate::clock::LaneClock>,
     hq_receipts: Arc<HqReceiptCache>,
 }
 
@@ -38,6 +39,7 @@ impl<'a> LaneQueries<'a> {
             tables,
             lane: core.identity.lane,
             network: core.network.clone(),
+            time: core.time.clone(),
             hq_receipts: hq_receipts.clone(),
         }
     }
@@ -62,6 +64,10 @@ fn add_up(sums: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
 }
 
 impl StoreQueries for LaneQueries<'_> {
+    fn doubts_date(&self) -> bool {
+        self.time.is_in_doubt()
+    }
+
     fn unshared_receipts(&self) -> u64 {
         let receipts = self.tables.unshared_receipts(|lane, _| lane == self.lane);
         self.store.noted(receipts).unwrap_or(0)

@@ -419,6 +419,9 @@ impl Task {
                 let _ = self.receipts.send(ReceiptMark { seq, at });
                 self.parts.flush_signal.flush(seq);
             }
+            if let Event::DateConfirmed { at, .. } = event {
+                self.parts.core.time.confirm(at.unix_ms);
+            }
             let event = event.clone();
             let _ = self.events.send(Arc::new(LaneEvent { seq, event }));
         }
@@ -476,7 +479,7 @@ impl Task {
         let now = &mut self.now;
         let mut hlc = self.parts.core.stamps.next();
         if planted::is("stamp-follows-the-clock") {
-            hlc.wall_ms = self.parts.core.clock.wall_ms();
+            hlc.wall_ms = self.parts.core.time.machine().wall_ms();
         }
         let entry = Entry::seal(&EntryBody {
             v: match planted::is("cluster-version-ignored") {

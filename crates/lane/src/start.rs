@@ -14,6 +14,7 @@ use storage::{Journal, SetAside, StateDb, StateReader};
 use sync::{HqLink, ShipStatus};
 use tokio::sync::watch;
 
+use crate::clock::{LaneClock, last_time_ms};
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::{self, Duties};
 use crate::head_office::{self, hq_receipts::HqReceiptCache};
@@ -78,6 +79,7 @@ pub struct DataFolder {
     pub identity: Identity,
     pub journal: Journal,
     pub state: StateDb,
+    pub time: Arc<LaneClock>,
     /// What was set aside of the state because it was damaged, in words.
     damage: Option<String>,
 }
@@ -91,7 +93,9 @@ impl DataFolder {
         let reader = state.reader();
         refuse_lost_journal(&identity, &journal, damaged, &reader)?;
         refuse_older_release(parts.supports, &reader)?;
+        let last_ms = last_time_ms(&journal, identity.lane)?;
         Ok(DataFolder {
+            time: LaneClock::new(parts.providers.clock.clone(), last_ms),
             identity,
             journal,
             state,
@@ -102,9 +106,10 @@ impl DataFolder {
 
 impl Lane {
     /// Starts the lane whose data folder the disk is.
-    pub async fn start(parts: LaneParts) -> Result<Lane, LaneError> {
+    pub async fn start(mut parts: LaneParts) -> Result<Lane, LaneError> {
         let mut folder = DataFolder::open(&parts)?;
         let damage = folder.damage.take();
+        parts.providers.clock = folder.time.clone();
         let entered = cluster::enter(&parts, folder).await?;
         let core = entered.core.clone();
         let flush_signal = FlushSignal::new(core.clock.clone());

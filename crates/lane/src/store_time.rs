@@ -11,6 +11,16 @@ pub struct StoreTime {
 }
 
 impl StoreTime {
+    /// The same date and time of day with the offset that the zone has then, which summer time may have changed.
+    pub fn rezoned(&mut self, time: LocalTime, zone: &str) -> LocalTime {
+        let minutes = time.offset_minutes - self.at(time.unix_ms, zone).offset_minutes;
+        self.at(
+            time.unix_ms
+                .saturating_add_signed(i64::from(minutes) * 60_000),
+            zone,
+        )
+    }
+
     /// A moment as the store's clock shows it. An unknown zone counts as UTC: it was checked when
     /// it was set.
     pub fn at(&mut self, unix_ms: u64, zone: &str) -> LocalTime {

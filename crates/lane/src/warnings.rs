@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::Reference;
+use ledger::StoreView;
 use providers::Discovery;
 use storage::StorageError;
 use tokio::sync::watch;
@@ -34,6 +36,14 @@ impl Watched {
         met.into_iter().flatten().map(|damage| damage.to_string())
     }
 
+    fn clock(&self) -> Option<String> {
+        let language = self
+            .core
+            .state
+            .read(|tables| StoreView::new(tables).settings().language);
+        self.core.time.warning(language.unwrap_or_default())
+    }
+
     fn unsigned(&self) -> Option<String> {
         let why = self.unsigned.borrow();
         why.as_ref()
@@ -52,6 +62,7 @@ impl Watched {
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
                 .chain(self.discovery.unavailable())
                 .chain(self.unsigned())
+                .chain(self.clock())
                 .collect();
             warnings.send_if_modified(|old| {
                 let changed = *old != now;

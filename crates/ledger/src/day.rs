@@ -87,7 +87,7 @@ impl Rules<'_, '_> {
                 after.closed = Some(day.clone());
                 Some(day.clone())
             }
-            _ => match (&before.open, moment(event)) {
+            _ => match (&before.open, time_of(event)) {
                 (Some(open), _) => Some(open.clone()),
                 (None, Some(at)) => {
                     let settings = StoreView::new(self.tables).settings();
@@ -144,7 +144,7 @@ impl StoreView<'_> {
 }
 
 /// When an event happened, where it says so.
-fn moment(event: &Event) -> Option<LocalTime> {
+pub fn time_of(event: &Event) -> Option<LocalTime> {
     match event {
         Event::SignedIn { at, .. }
         | Event::SignedOut { at }
@@ -161,6 +161,7 @@ fn moment(event: &Event) -> Option<LocalTime> {
         | Event::DrawerOpened { at, .. }
         | Event::DrawerAssigned { at, .. }
         | Event::NoSale { at, .. }
+        | Event::DateConfirmed { at, .. }
         | Event::CashMoved { at, .. }
         | Event::TenderDropped { at, .. }
         | Event::DrawerCounted { at, .. }

@@ -31,6 +31,7 @@ pub use access::{Credential, CredentialHolder, TokenScope};
 pub use apply::apply;
 pub use cluster_version::{CLUSTER_VERSION, Gate};
 pub use command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
+pub use day::time_of;
 pub use entry::{ENTRY_BYTES_MAX, Entry, EntryBody, EntryError, EntryHash, Head, Hlc, Seq};
 pub use fact::{AuditAction, AuditedChange, Fact};
 pub use limits::GIVEN_DAYS_KEPT;

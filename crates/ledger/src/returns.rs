@@ -203,7 +203,7 @@ impl Rules<'_, '_> {
         let sum = before.saturating_add(minor);
         self.put(Table::Unreceipted, &key, &sum)?;
         let settings = StoreView::new(self.tables).settings();
-        let most = settings.unreceipted_returns.day_max_minor;
+        let most = settings.unreceipted_returns.day_max(settings.currency);
         if sum <= most || before > most {
             return Ok(());
         }

@@ -77,6 +77,30 @@ const NUMBERS: &[(&[u8; 3], &[u8; 3])] = &[
     (b"ZMW", b"967"), (b"ZWG", b"924"),
 ];
 
+/// Roughly how many units of a currency buy what a US dollar does, where that is not about one.
+const MAGNITUDES: [(i64, &str); 6] = [
+    (
+        10,
+        "AED BOB BRL BWP CNY CZK DKK ERN GHS GTQ HKD HNL ILS LSL LYD MAD MDL MOP MVR MXN MYR NAD NOK PEN PGK PLN \
+          QAR RON SAR SBD SCR SEK SLE STN SVC SZL TJS TMT TTD ZAR ZMW ZWG",
+    ),
+    (
+        100,
+        "AFN ALL BDT BTN CUP CVE DJF DOP DZD EGP ETB GMD GYD HTG INR ISK JMD JPY KES KGS LKR LRD MKD MRU MUR \
+           MZN NIO NPR PHP PKR RSD RUB SRD THB TRY TWD UAH UYU VED VES VUV XPF YER",
+    ),
+    (
+        1_000,
+        "AMD AOA ARS BIF CDF CLP CRC HUF IQD KMF KPW KRW KZT MMK MWK NGN RWF SDG SOS TZS XAF XOF",
+    ),
+    (
+        10_000,
+        "COP GNF IDR KHR LAK MGA MNT PYG SSP SYP UGX UZS VND",
+    ),
+    (100_000, "LBP"),
+    (1_000_000, "IRR"),
+];
+
 impl Currency {
     pub const USD: Currency = Currency(*b"USD");
     pub const EUR: Currency = Currency(*b"EUR");
@@ -87,6 +111,16 @@ impl Currency {
             .iter()
             .find(|(code, _)| **code == self.0)
             .map_or(2, |(_, digits)| *digits)
+    }
+
+    /// A round amount of the same order of magnitude as this many US dollars, in minor units. It scales limits and
+    /// defaults, and is not an exchange rate.
+    pub fn like_dollars(self, dollars: i64) -> i64 {
+        let found = MAGNITUDES
+            .iter()
+            .find(|(_, codes)| codes.contains(self.code()));
+        let units = found.map_or(1, |(units, _)| *units);
+        dollars.saturating_mul(units * 10_i64.pow(self.minor_digits()))
     }
 
     /// The currency of a three-digit number, such as `840`; `None` for a number that no currency has.

@@ -1,4 +1,4 @@
-//! How much of something: pieces, kilograms or pounds, in thousandths.
+//! How much of something: pieces, a weight, a length, a volume or a time, in thousandths.
 
 use std::fmt;
 
@@ -19,25 +19,36 @@ pub enum Unit {
     Kilogram,
     /// Avoirdupois, 0.45359237 kg. Source: NIST Handbook 44, appendix C.
     Pound,
+    Metre,
+    Litre,
+    Hour,
 }
 
 impl Unit {
-    /// `kg` or `lb`; nothing for pieces.
+    /// Such as `kg`; nothing for pieces.
     pub fn symbol(self) -> &'static str {
         match self {
             Unit::Each => "",
             Unit::Kilogram => "kg",
             Unit::Pound => "lb",
+            Unit::Metre => "m",
+            Unit::Litre => "l",
+            Unit::Hour => "h",
         }
     }
 
-    /// What one weighs, in hundred-thousandths of a gram; `None` for pieces.
+    /// What one weighs, in hundred-thousandths of a gram; `None` if it is not a weight.
     fn mass(self) -> Option<i128> {
         match self {
-            Unit::Each => None,
+            Unit::Each | Unit::Metre | Unit::Litre | Unit::Hour => None,
             Unit::Kilogram => Some(100_000_000),
             Unit::Pound => Some(45_359_237),
         }
+    }
+
+    /// Whether it is sold in fractions.
+    pub fn is_measured(self) -> bool {
+        self != Unit::Each
     }
 
     pub fn is_weight(self) -> bool {
@@ -141,7 +152,7 @@ impl Quantity {
             Some((number, said)) => Quantity::parse(number, said)?
                 .to(unit)
                 .ok_or_else(|| QuantityError::OutOfRange(text.to_owned())),
-            None => Quantity::parse(text, unit),
+            None => Quantity::parse(text.strip_suffix(unit.symbol()).unwrap_or(text), unit),
         }
     }
 
@@ -158,7 +169,7 @@ impl Quantity {
         if scaled.fract() != Decimal::ZERO {
             return Err(match unit {
                 Unit::Each => QuantityError::NotWhole(text.to_owned()),
-                Unit::Kilogram | Unit::Pound => QuantityError::TooPrecise(text.to_owned()),
+                _ => QuantityError::TooPrecise(text.to_owned()),
             });
         }
         let milli = scaled

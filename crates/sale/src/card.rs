@@ -68,7 +68,7 @@ pub enum CardWork {
     /// Refund the card of an earlier sale.
     Refund {
         amount: Money,
-        /// The tip to refund.
+        /// The tip and surcharge to refund.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tip: Option<Money>,
         of: CardSource,
@@ -221,7 +221,7 @@ pub struct CardPaid {
 }
 
 impl CardPaid {
-    /// What was charged beyond the amount due.
+    /// What the cardholder added to the amount due.
     pub fn tip(&self) -> Option<Money> {
         self.approval.tip
     }
@@ -347,7 +347,7 @@ fn charge(
     let left = paying.left();
     let amount = match amount {
         Some(text) => parse_amount(text, left)?,
-        None => left,
+        None => paying.payable("card")?,
     };
     if amount.is_zero() {
         return Err(Refusal::amount(Reason::NothingToCharge));
@@ -580,16 +580,15 @@ fn done(
     let (amount, refund_of) = match &ask.work {
         CardWork::Pay { amount, .. } => {
             let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
-            // Anything that a terminal charges beyond the request is not part of the sale.
+            // Anything that a terminal charges beyond the request and the tip is a surcharge.
             let paid = least(approval.amount - tip, *amount);
-            approval.tip = Some(approval.amount - paid).filter(|tip| !tip.is_zero());
             (paid, None)
         }
         CardWork::Refund {
             amount, tip, of, ..
         } => {
             let besides = tip.unwrap_or(Money::zero(amount.currency()));
-            approval.tip = *tip;
+            approval.tip = tip.and_then(|_| voids::card_of(of, ctx)?.1.tip());
             let back = least(approval.amount - besides, *amount);
             (-back, Some(of.clone()))
         }

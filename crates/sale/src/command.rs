@@ -103,6 +103,12 @@ pub enum Command {
     ConfirmBirth {
         born: String,
     },
+    /// Tells the lane the date and time in the store, such as `2026-11-27` and `09:30`: the answer to
+    /// `date-in-doubt`.
+    ConfirmDate {
+        day: BusinessDay,
+        time: String,
+    },
     SetCustomer {
         customer: CustomerId,
     },
@@ -354,7 +360,7 @@ pub struct CountedCash {
 
 impl Command {
     /// The names of all commands.
-    pub const NAMES: [&str; 55] = [
+    pub const NAMES: [&str; 56] = [
         "sign-in",
         "sign-out",
         "open-cart",
@@ -365,6 +371,7 @@ impl Command {
         "override-price",
         "confirm-age",
         "confirm-birth",
+        "confirm-date",
         "set-customer",
         "unset-customer",
         "tender-cash",
@@ -454,6 +461,7 @@ impl Command {
             Command::OverridePrice { .. } => "override-price",
             Command::ConfirmAge { .. } => "confirm-age",
             Command::ConfirmBirth { .. } => "confirm-birth",
+            Command::ConfirmDate { .. } => "confirm-date",
             Command::SetCustomer { .. } => "set-customer",
             Command::UnsetCustomer => "unset-customer",
             Command::TenderCash { .. } => "tender-cash",

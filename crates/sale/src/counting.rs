@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, parse_amount};
-use crate::drawer::MOVED_MINOR_MAX;
+use crate::drawer::moved_minor_max;
 use crate::people::Who;
 use crate::{Context, CountedCash, Drawer, Event, Reason, Refusal, Register, Tender};
 
@@ -104,7 +104,7 @@ impl Pile {
 
     fn add(&mut self, one: &CountedCash) -> Result<(), Refusal> {
         let value = parse_amount(&one.value, self.counted)?;
-        let is_countable = (1..=MOVED_MINOR_MAX).contains(&value.minor());
+        let is_countable = (1..=moved_minor_max(value.currency())).contains(&value.minor());
         if !is_countable || one.pieces > PIECES_MAX {
             return Err(Refusal::amount(Reason::NotCountable {
                 pieces: one.pieces,

@@ -111,6 +111,7 @@ pub(crate) fn decide_as(
         return Err(refusal);
     }
     match (command, &register.training) {
+        (Command::ConfirmDate { day, time }, _) => crate::date::confirm(who, day, time, ctx),
         (Command::BeginTraining, _) => training::begin(register, who, ctx),
         (Command::EndTraining, _) => training::end(register, who, ctx),
         (_, Some(training)) => training::decide(training, who, command, ctx),
@@ -126,6 +127,7 @@ pub(crate) fn decide_here(
     ctx: &Context<'_>,
 ) -> Decision {
     let events = decided(register, who, command, ctx)?;
+    crate::date::check(&events, ctx)?;
     Ok(limits::with_limits(register, events, ctx))
 }
 
@@ -251,7 +253,7 @@ fn decide_on_tenders(
         Command::PayAccount { amount } => accounts::pay_off(register, amount.as_deref(), ctx),
         Command::VoidTender { number } => match card::void(register, who, *number, ctx) {
             Some(decision) => decision,
-            None => tender::void(register, *number),
+            None => tender::void(register, *number, ctx),
         },
         Command::CancelTender => {
             let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;

@@ -8,7 +8,10 @@ use crate::people::{Who, reasoned};
 use crate::{BusinessDay, CashMovement, Context, Event, Reason, Refusal, Register, counting};
 
 /// The largest cash movement, in minor units.
-pub(crate) const MOVED_MINOR_MAX: i64 = 10_000_000_000;
+pub(crate) fn moved_minor_max(currency: money::Currency) -> i64 {
+    // The upper bound keeps the sum of a count from overflowing.
+    currency.like_dollars(100_000_000).min(1_000_000_000_000)
+}
 
 /// The current business day.
 pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
@@ -246,7 +249,7 @@ pub(crate) fn report_z(register: &Register, who: &Who<'_>, ctx: &Context<'_>) ->
 
 fn moved(text: &str, currency: Currency) -> Result<Money, Refusal> {
     let amount = parse_amount(text, Money::zero(currency))?;
-    match amount.minor() <= MOVED_MINOR_MAX {
+    match amount.minor() <= moved_minor_max(amount.currency()) {
         true => Ok(amount),
         false => Err(Refusal::amount(Reason::MoreThanHeld(amount))),
     }

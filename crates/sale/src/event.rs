@@ -212,6 +212,13 @@ pub enum Tender {
         /// The customer's balance afterwards, as far as the lane knew, without the points that the sale earns.
         left: i64,
     },
+    /// Food stamps (SNAP), charged or refunded at a terminal of their own.
+    FoodStamps {
+        amount: Money,
+        /// What they pay of each line, by its number.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        lines: Vec<(u32, Money)>,
+    },
     /// A card: charged, or refunded if the amount is negative.
     Card {
         amount: Money,
@@ -231,8 +238,22 @@ impl Tender {
             | Tender::Account { amount, .. }
             | Tender::GiftCard { amount, .. }
             | Tender::Points { amount, .. }
+            | Tender::FoodStamps { amount, .. }
             | Tender::Card { amount, .. } => *amount,
         }
+    }
+
+    /// What a terminal charged a card beyond the amount and the tip; negative if it was refunded.
+    pub fn surcharge(&self) -> Option<Money> {
+        let Tender::Card { amount, card } = self else {
+            return None;
+        };
+        let known = amount
+            .minor()
+            .saturating_abs()
+            .saturating_add(card.tip().map_or(0, Money::minor));
+        let extra = card.approval.amount.minor().saturating_sub(known);
+        (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
     }
 
     /// The id of the tender's kind in totals and reports.
@@ -247,6 +268,7 @@ impl Tender {
             Tender::Account { .. } => "account",
             Tender::GiftCard { .. } => "gift-card",
             Tender::Points { .. } => "points",
+            Tender::FoodStamps { .. } => "food-stamps",
             Tender::Card { .. } => "card",
         }
     }
@@ -401,6 +423,13 @@ pub enum Event {
     Resumed {
         slip: String,
         open: Box<Cart>,
+        by: EmployeeId,
+        at: LocalTime,
+    },
+    /// A person told the lane the date and time.
+    DateConfirmed {
+        /// What the lane took it to be.
+        was: LocalTime,
         by: EmployeeId,
         at: LocalTime,
     },

@@ -240,7 +240,7 @@ pub(crate) fn held(
     usual: Money,
 ) -> Option<Quantity> {
     let paid_for = || {
-        let by_weight = item.sold_by.is_weight() && usual.minor() > 0;
+        let by_weight = item.sold_by.is_measured() && usual.minor() > 0;
         let milli = i128::from(price.minor()) * 1000 + i128::from(usual.minor()) / 2;
         let milli = by_weight.then(|| milli / i128::from(usual.minor()))?;
         Some(Quantity::thousandths(

@@ -8,13 +8,16 @@
 mod accounts;
 mod approvals;
 mod attempts;
+mod bans;
 mod breakdown;
 mod card;
 mod command;
 mod counting;
 mod customers;
+mod date;
 mod decide;
 mod drawer;
+mod eligible;
 mod empties;
 mod event;
 mod gift_cards;

@@ -108,7 +108,7 @@ fn may_take(
         return Err(format!(": without it {brand} pays no more than {floor}"));
     }
     let (payments, sum) = waiting(register);
-    let sum = sum.saturating_add(asked.minor());
+    let sum = Money::from_minor(sum.saturating_add(asked.minor()), asked.currency());
     match ctx.rights.may_take_offline(limits, payments + 1, sum) {
         true => Ok(()),
         false => Err(": this lane has taken as much without it as it may".to_owned()),

@@ -100,7 +100,7 @@ pub fn price_check(
 /// One kilogram or pound of weighed goods, unless the code contains a weight or a price.
 fn one_of_it(found: &mut FoundItem) {
     let unit = found.item.sold_by;
-    if unit.is_weight() && found.price.is_none() && found.quantity.is_none() {
+    if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
         found.quantity = Some(Quantity::thousandths(1000, unit));
     }
 }

@@ -31,6 +31,7 @@ const RECEIPTS_MAX: usize = 20;
 /// The ways to refund money, in the order in which they are used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Way {
+    FoodStamps,
     Card,
     Account,
     GiftCard,
@@ -48,6 +49,7 @@ impl Way {
             Tender::GiftCard { .. } => Way::GiftCard,
             Tender::StoreCredit { .. } | Tender::Voucher { .. } => Way::StoreCredit,
             Tender::Points { .. } => Way::Points,
+            Tender::FoodStamps { .. } => Way::FoodStamps,
             Tender::Cash { .. }
             | Tender::Rounding { .. }
             | Tender::ForeignCash { .. }
@@ -59,6 +61,7 @@ impl Way {
     pub fn kind(self) -> &'static str {
         match self {
             Way::Card => "card",
+            Way::FoodStamps => "food-stamps",
             Way::Account => "account",
             Way::GiftCard => "gift-card",
             Way::StoreCredit => "store-credit",
@@ -69,7 +72,10 @@ impl Way {
 
     /// Whether it leads to one person or card, so that a tender can only be refunded to one other.
     fn is_somebodys(self) -> bool {
-        matches!(self, Way::Card | Way::Account | Way::Points)
+        matches!(
+            self,
+            Way::FoodStamps | Way::Card | Way::Account | Way::Points
+        )
     }
 }
 
@@ -378,6 +384,19 @@ fn sources(cart: &Cart, ctx: &Context<'_>) -> Vec<PaidWith> {
             follow(&mut receipts, sold.receipt.lines.iter());
         }
         sources.extend(sold.paid_with());
+    }
+    // Food stamps get back only what they paid of the returned goods.
+    let returned = cart
+        .live_lines()
+        .filter_map(|line| line.detail.returned.as_ref());
+    let covered = returned.filter_map(|of| of.cost.tax_detail.food_stamps);
+    let mut rest = covered.fold(0_i64, |sum, paid| sum.saturating_sub(paid.minor()));
+    for source in sources
+        .iter_mut()
+        .filter(|source| source.way() == Way::FoodStamps)
+    {
+        source.left_minor = source.left_minor.min(rest.max(0));
+        rest -= source.left_minor;
     }
     sources.sort_by_key(PaidWith::way);
     sources

@@ -39,6 +39,22 @@ worded! {
             /// The unit of the weight.
             unit: Unit,
         },
+        MeasureNeeded {
+            scanned: String,
+            description: String,
+            /// Metres, litres or hours.
+            unit: Unit,
+        },
+        ScannerLayout { meant: String },
+        NotSoldNow { description: String },
+        DateInDoubt {
+            /// The lane's best guess, with `time` as `hh:mm`.
+            day: BusinessDay,
+            time: String,
+        },
+        BadDate,
+        TenderNotForGoods { tender: String, left: Money },
+        NoFoodStamps,
         PriceNeeded {
             scanned: String,
             description: String,

@@ -221,6 +221,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::TendersReturned { cart } => {
             if let Some(open) = register.cart.as_mut().filter(|open| open.id == *cart) {
                 evolve_cart(open, event);
+                open.terms.food_stamps = crate::eligible::covered(&open.tenders);
             }
         }
         Event::DayOpened { .. }
@@ -233,6 +234,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
             register.customers = register.customers.saturating_add(u64::from(*created));
         }
         Event::NoSale { .. }
+        | Event::DateConfirmed { .. }
         | Event::StoreClosed { .. }
         | Event::CashMoved { .. }
         | Event::TenderDropped { .. }

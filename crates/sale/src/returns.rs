@@ -448,6 +448,7 @@ fn with_tax_of(back: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money
         },
         tax_detail: TaxDetail {
             parts,
+            food_stamps: total.tax_detail.food_stamps.map(part),
             ..total.tax_detail.clone()
         },
         ..back

@@ -15,9 +15,8 @@ pub trait Rights {
     /// 1; or the daily limit of a [`crate::Returner`] for refunds without a receipt, in minor units. `false` if
     /// this lane must not.
     fn may_spend(&self, key: &str, much: i64) -> bool;
-    /// Whether this lane may hold this many card payments that have not been charged yet, for this total in
-    /// minor units.
-    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum_minor: i64) -> bool;
+    /// Whether this lane may hold this many card payments that have not been charged yet, for this total.
+    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum: money::Money) -> bool;
 }
 
 /// Grants what the known facts allow. The books later find what two disconnected lanes both spent.
@@ -38,8 +37,8 @@ impl Rights for LocalRights {
     }
 
     /// Each lane has a share of its own, so no split can spend one twice.
-    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum_minor: i64) -> bool {
-        payments <= limits.payments_max && sum_minor <= limits.sum_max_minor
+    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum: money::Money) -> bool {
+        payments <= limits.payments_max && sum.minor() <= limits.sum_max(sum.currency())
     }
 }
 
@@ -64,7 +63,7 @@ impl Rights for CutOff {
         false
     }
 
-    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum_minor: i64) -> bool {
-        LocalRights.may_take_offline(limits, payments, sum_minor)
+    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum: money::Money) -> bool {
+        LocalRights.may_take_offline(limits, payments, sum)
     }
 }

@@ -1,6 +1,9 @@
 //! Turns a scan into a line: finds the item, and refuses goods that must not be sold.
 
-use catalog::{CodeRules, CouponCode, Item, ItemCode, KitPart, Marks, PastBestBefore, ScannedCode};
+use catalog::{
+    CodeRules, CouponCode, CustomerId, EmbeddedLayout, Gtin, Item, ItemCode, KitPart, Marks,
+    PastBestBefore, ScannedCode, completed_codes, possible_lots, retyped_codes,
+};
 use money::{Money, Quantity, Unit};
 
 use crate::decide::{Decision, bounded_cost, parse_quantity, paying, with_cart_all};
@@ -57,6 +60,7 @@ pub(crate) fn scan(
     let all = [&found].into_iter().chain(&along);
     for found in all.chain(&chosen).chain(&parts) {
         may_be_sold(found, ctx)?;
+        crate::bans::check_item(&found.item, ctx)?;
         old_enough(found, code, cart)?;
     }
     found.kit = kits::parts(&found.item.selling, &chosen);
@@ -133,6 +137,8 @@ pub(crate) struct FoundItem {
     pub marks: Marks,
     /// The parts that leave stock for each one, instead of the item itself.
     pub kit: Vec<KitPart>,
+    /// The code that it was found by, after any repair.
+    pub read_as: Option<String>,
 }
 
 impl FoundItem {
@@ -141,6 +147,7 @@ impl FoundItem {
         FoundItem {
             price: None,
             typed_price: None,
+            read_as: None,
             quantity: None,
             marks: Marks::default(),
             kit: kits::parts(&item.selling, &[]),
@@ -149,7 +156,57 @@ impl FoundItem {
     }
 }
 
+/// Finds what a code means. Exact codes of items and customers come first, then labels of scales, then guesses.
 fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
+    let refusal = match read(code, &[], ctx) {
+        Ok(found) => return Ok(found),
+        Err(refusal) => refusal,
+    };
+    if ctx
+        .queries
+        .customer(ctx.reference, &CustomerId::from(code))
+        .is_some()
+    {
+        return Err(refusal);
+    }
+    let layouts = &ctx.reference.settings().embedded_codes;
+    read(code, layouts, ctx).or_else(|refusal| guess(code, layouts, ctx).unwrap_or(Err(refusal)))
+}
+
+/// The only item that a garbled code can mean, or what is wrong with the scanner.
+fn guess(
+    code: &str,
+    layouts: &[EmbeddedLayout],
+    ctx: &Context<'_>,
+) -> Option<Result<Found, Refusal>> {
+    let retyped = retyped_codes(code);
+    let whole = retyped
+        .iter()
+        .map(|code| read(code, &[], ctx).or_else(|_| read(code, layouts, ctx)));
+    let numbers = retyped.iter().map(String::as_str).chain([code]);
+    // A price is never read from a label whose check digit was made up.
+    let completed = numbers
+        .flat_map(completed_codes)
+        .map(|code| read(&code, &[], ctx));
+    let mut items = whole.chain(completed).filter_map(|found| match found {
+        Ok(Found::Item(found)) => Some(found),
+        _ => None,
+    });
+    if let Some(first) = items.next() {
+        let is_only = items.all(|other| other.item.id == first.item.id);
+        return is_only.then_some(Ok(Found::Item(first)));
+    }
+    let meant = retyped.iter().find(|meant| Gtin::parse(meant).is_ok())?;
+    let is_garbled = !code.contains(|c: char| c.is_ascii_digit());
+    is_garbled.then(|| {
+        Err(Refusal::ScannerLayout {
+            meant: meant.clone(),
+        })
+    })
+}
+
+/// Looks a code up as it is written.
+fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Found, Refusal> {
     // The store's own numbers come first: some are as long as a GTIN but have no check digit.
     let internal = ItemCode::Internal(code.to_owned());
     if let Some(item) = ctx.reference.item_by_code(&internal) {
@@ -160,7 +217,7 @@ fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
     }
     let settings = ctx.reference.settings();
     let rules = CodeRules {
-        layouts: &settings.embedded_codes,
+        layouts,
         currency: settings.currency,
         this_year: ctx.now.year(),
     };
@@ -180,6 +237,7 @@ fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
         quantity: scanned.weight.or(scanned.count),
         price: scanned.price,
         marks: scanned.marks,
+        read_as: Some(code.to_owned()),
         ..FoundItem::plain(item)
     })))
 }
@@ -222,8 +280,12 @@ pub(crate) fn may_be_sold(found: &FoundItem, ctx: &Context<'_>) -> Result<(), Re
             best_before: best_before.clone(),
         });
     }
+    let is_covered = |recall: &catalog::Recall| {
+        let mut lots = found.read_as.iter().flat_map(|code| possible_lots(code));
+        recall.covers(found.marks.lot.as_deref()) || lots.any(|lot| recall.covers(Some(&lot)))
+    };
     match ctx.reference.recall(&found.item.id) {
-        Some(recall) if recall.covers(found.marks.lot.as_deref()) => Err(Refusal::Recalled {
+        Some(recall) if is_covered(&recall) => Err(Refusal::Recalled {
             description: description(),
             reason: recall.reason,
         }),
@@ -245,6 +307,7 @@ pub(crate) fn line_for(
         typed_price,
         quantity: fixed,
         mut marks,
+        read_as,
         kit,
     } = found;
     let cart = cart.filter(|_| !planted::is("price-not-pinned"));
@@ -275,7 +338,7 @@ pub(crate) fn line_for(
     Ok(Line::from(LineData {
         number,
         item: item.id,
-        code: code.to_owned(),
+        code: read_as.unwrap_or_else(|| code.to_owned()),
         description: item.description,
         department: item.department,
         brand: item.brand,
@@ -324,7 +387,12 @@ fn how_much(
         (Some(fixed), Some(text)) => Ok((goods::times(fixed, text)?, 0)),
         (None, Some(text)) => without_packing(text),
         (None, None) if unit == Unit::Each => Ok((Quantity::ONE, 0)),
-        (None, None) => match unit.is_weight().then(|| ctx.weight()).flatten() {
+        (None, None) if !unit.is_weight() => Err(Refusal::MeasureNeeded {
+            scanned: code.to_owned(),
+            description: item.description.clone(),
+            unit,
+        }),
+        (None, None) => match ctx.weight() {
             // With its unit, which may differ from the item's.
             Some(weight) => without_packing(&weight.to_string()),
             None => Err(Refusal::WeightNeeded {

@@ -13,6 +13,10 @@ pub trait StoreQueries {
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
         reference.customer(id)
     }
+    /// Whether this lane's clock may be wrong, and nobody can correct it.
+    fn doubts_date(&self) -> bool {
+        false
+    }
     /// The suspended sale of a slip, unless it was resumed.
     fn suspended(&self, slip: &str) -> Option<Cart>;
     /// Receipts of this lane that have not reached the store yet.

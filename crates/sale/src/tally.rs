@@ -131,6 +131,9 @@ pub struct Tally {
     /// Tips charged to cards.
     #[serde(skip_serializing_if = "is_plain")]
     pub tips: Sum,
+    /// Surcharges that terminals added to card payments.
+    #[serde(skip_serializing_if = "is_plain")]
+    pub surcharges: Sum,
     /// The parts of the sums above that are not sales, or were returned.
     #[serde(skip_serializing_if = "is_plain")]
     pub breakdown: Breakdown,
@@ -231,6 +234,9 @@ impl Tally {
                 let tip = if amount.is_negative() { -tip } else { tip };
                 self.tips.add(tip.minor());
             }
+            if let Some(surcharge) = tender.surcharge() {
+                self.surcharges.add(surcharge.minor());
+            }
         }
         for line in &receipt.lines {
             let cost = totals.lines.iter().find(|total| total.line == line.number);
@@ -283,6 +289,7 @@ impl Tally {
             (&mut self.paid_out, &other.paid_out),
             (&mut self.over_short, &other.over_short),
             (&mut self.tips, &other.tips),
+            (&mut self.surcharges, &other.surcharges),
         ];
         for (sum, more) in pairs {
             sum.merge(more);

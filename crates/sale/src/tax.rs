@@ -63,6 +63,9 @@ pub struct TaxDetail {
     /// The tax of each authority, if there are several, in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<PartTotal>,
+    /// What food stamps paid of the line, which is not taxed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub food_stamps: Option<Money>,
 }
 
 impl TaxDetail {
@@ -74,6 +77,15 @@ impl TaxDetail {
 impl LineTotal {
     /// The taxable amount, whether or not there is any tax on it.
     pub fn taxable(&self) -> Money {
+        let base = self.tax_base();
+        match self.tax_detail.food_stamps {
+            None => base,
+            Some(paid) if paid.minor().unsigned_abs() < base.minor().unsigned_abs() => base - paid,
+            Some(_) => Money::zero(base.currency()),
+        }
+    }
+
+    fn tax_base(&self) -> Money {
         match self.tax_detail.deposit_taxed {
             true => self.net() + self.deposit,
             false => self.net(),
@@ -112,6 +124,12 @@ pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTim
     for (place, (line, total)) in lines.iter_mut().enumerate() {
         total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);
         total.tax_detail.deposit_taxed = rules.deposits_taxed && !total.deposit.is_zero();
+        let covered = cart
+            .terms
+            .food_stamps
+            .iter()
+            .find(|(of, _)| *of == line.number);
+        total.tax_detail.food_stamps = covered.map(|(_, paid)| *paid);
         if line.tax.included || !certified {
             add_shares(&mut shares, (place, line), total, &day);
         }
@@ -194,7 +212,7 @@ fn taxed_by(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Money 
         Some(TaxThreshold::ExemptBelow(price)) if whole < limit(price) => none,
         Some(TaxThreshold::OnlyAbove(price)) => {
             let over = i64::try_from(whole - limit(price)).unwrap_or(0);
-            Money::from_minor(over.max(0), net.currency())
+            Money::from_minor(over.min(total.taxable().minor()).max(0), net.currency())
         }
         Some(TaxThreshold::ExemptBelow(_)) | None => total.taxable(),
     }

@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, parse_amount};
+use crate::eligible::{self, FOOD_STAMPS};
 use crate::people::Who;
 use crate::price::price_with;
 use crate::receipt_code::credit_note_of;
@@ -23,8 +24,8 @@ use crate::{
     unreceipted, vouchers,
 };
 
-/// The largest cash tender, in minor units: anything larger is a typing mistake.
-const CASH_MINOR_MAX: i64 = 10_000_000;
+/// The largest cash tender, scaled to its currency: anything larger is a typing mistake.
+const CASH_DOLLARS_MAX: i64 = 100_000;
 /// The most tenders of one sale.
 const TENDERS_MAX: usize = 50;
 /// The most characters of a voucher's or cheque's number.
@@ -54,6 +55,8 @@ pub enum PayWith {
     },
     /// The customer's loyalty points; without an amount, as many as possible.
     Points,
+    /// Food stamps (SNAP); without an amount, all that eligible goods cost without tax.
+    FoodStamps,
     /// The customer of the sale pays later.
     Account,
     /// A card, at the terminal of the lane; money goes back to the card that paid for the goods.
@@ -74,6 +77,7 @@ impl PayWith {
             PayWith::StoreCredit { .. } => "store-credit",
             PayWith::GiftCard { .. } => "gift-card",
             PayWith::Points => "points",
+            PayWith::FoodStamps => FOOD_STAMPS,
             PayWith::Account => "account",
             PayWith::Card { .. } => "card",
         }
@@ -117,6 +121,7 @@ impl<'a> Paying<'a> {
         let (mut cart, book, mut events) = match cart.phase {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
+                crate::bans::check_cart(cart, ctx)?;
                 let quoted = requote::as_paying_begins(cart, ctx);
                 (quoted.cart, quoted.book, quoted.events)
             }
@@ -181,12 +186,76 @@ impl<'a> Paying<'a> {
         self.due - self.before
     }
 
+    fn priced(&self) -> Totals {
+        price(&self.cart, self.book, self.at, self.settings.currency)
+    }
+
+    /// How much of what is due is for goods that a tender may pay for. Refuses it if there are none.
+    pub fn payable(&self, tender: &str) -> Result<Money, Refusal> {
+        let left = self.left();
+        if left.minor() <= 0 || eligible::restriction(&self.settings, tender).is_none() {
+            return Ok(left);
+        }
+        let most = eligible::payable_minor(&self.cart, &self.priced(), &self.settings, tender);
+        match Money::from_minor(most, left.currency()) {
+            most if most.is_zero() => Err(not_for_goods(tender, most)),
+            most => Ok(least(most, left)),
+        }
+    }
+
+    /// Prices the sale again after food stamps were added or taken away, which changes its tax.
+    fn cover(&mut self, covered: Vec<(u32, Money)>) {
+        self.cart.to_mut().terms.food_stamps = covered;
+        let totals = self.priced();
+        self.due = totals.total;
+        self.totals = Some(totals);
+    }
+
+    /// The event that says what is due now.
+    fn restated(&self) -> Event {
+        Event::TenderStarted {
+            cart: self.cart.id,
+            at: self.at,
+            due: self.due,
+            as_of: None,
+        }
+    }
+
+    /// Makes a tender of food stamps, and takes the tax off what they pay.
+    fn food_stamps(&mut self, asked: Option<Money>) -> Result<Tender, Refusal> {
+        let settings = self.settings.clone();
+        let rule = eligible::restriction(&settings, FOOD_STAMPS).ok_or(Refusal::NoFoodStamps)?;
+        let (totals, payable) = (self.priced(), self.payable(FOOD_STAMPS)?);
+        let mut most = least(asked.unwrap_or(payable), payable);
+        // Less tax leaves less to pay, and food stamps never get change. A smaller tender only raises the tax, so
+        // the second round is the last.
+        loop {
+            let tender = eligible::food_stamps(&self.cart, &totals, rule, most);
+            let amount = tender.amount();
+            if amount.is_zero() || asked.is_some_and(|asked| asked > amount) {
+                return Err(not_for_goods(FOOD_STAMPS, amount));
+            }
+            self.cover(eligible::covered(self.cart.tenders.iter().chain([&tender])));
+            most = self.left();
+            if amount <= most {
+                if self.due != totals.total {
+                    self.events.push(self.restated());
+                }
+                return Ok(tender);
+            }
+        }
+    }
+
     /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
     pub fn may_pay(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
         let left = self.left();
         let Some(rule) = self.settings.tenders.get(tender) else {
             return Ok(());
         };
+        let payable = self.payable(tender)?;
+        if least(amount, left) > payable {
+            return Err(not_for_goods(tender, payable));
+        }
         let minor = |minor| Money::from_minor(minor, left.currency());
         let (tender, counts) = (tender.to_owned(), least(amount, left));
         if counts.minor() < rule.least_minor {
@@ -328,6 +397,11 @@ impl<'a> Paying<'a> {
     }
 }
 
+fn not_for_goods(tender: &str, left: Money) -> Refusal {
+    let tender = tender.to_owned();
+    Refusal::TenderNotForGoods { tender, left }
+}
+
 fn receipt_id(register: &Register, ctx: &Context<'_>) -> String {
     // The number of a training receipt cannot be mistaken for a real one.
     let mark = if register.is_training { "T" } else { "" };
@@ -403,7 +477,7 @@ pub(crate) fn cash(
 
 fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {
     let bad = |reason| Err(Refusal::amount(reason));
-    if amount.minor().abs() > CASH_MINOR_MAX {
+    if amount.minor().abs() > amount.currency().like_dollars(CASH_DOLLARS_MAX) {
         return bad(Reason::TooMuchCash(amount));
     }
     if left.is_negative() && amount < to_pay {
@@ -426,7 +500,7 @@ pub(crate) fn pay_with(
     if let PayWith::Card { tip } = with {
         return card::pay(register, who, tip.as_deref(), amount, ctx);
     }
-    let paying = Paying::with(register, with.kind(), ctx)?;
+    let mut paying = Paying::with(register, with.kind(), ctx)?;
     let left = paying.left();
     if left.is_negative() {
         return give_back(register, who, paying, with, amount, ctx);
@@ -438,6 +512,7 @@ pub(crate) fn pay_with(
         return paying.take(register, who, vec![tender], ctx);
     }
     let asked = amount.map(|text| parse_amount(text, left)).transpose()?;
+    let left = paying.payable(with.kind())?;
     let amount = asked.unwrap_or(left);
     if amount.is_zero() {
         return Err(Refusal::amount(Reason::NothingHandedOver));
@@ -462,6 +537,7 @@ pub(crate) fn pay_with(
             vouchers::spend_credit(&paying.cart, number, asked, left, ctx)?
         }
         PayWith::GiftCard { number } => gift_cards::spend(&paying.cart, number, asked, left, ctx)?,
+        PayWith::FoodStamps => paying.food_stamps(asked)?,
         PayWith::Points => points::spend(&paying.cart, asked, left, ctx)?,
         PayWith::Account => accounts::put_on(&paying.cart, amount, ctx)?,
     };
@@ -486,6 +562,7 @@ fn give_back(
         PayWith::StoreCredit { .. } => Way::StoreCredit,
         PayWith::GiftCard { .. } => Way::GiftCard,
         PayWith::Points => Way::Points,
+        PayWith::FoodStamps => Way::FoodStamps,
         PayWith::Account => Way::Account,
         PayWith::ForeignCash { .. }
         | PayWith::Voucher { .. }
@@ -509,6 +586,13 @@ fn give_back(
     let source = refunds.source(way, amount);
     let tender = match with {
         PayWith::GiftCard { number } => gift_cards::give_back(&paying.cart, number, -amount, ctx)?,
+        PayWith::FoodStamps if source.is_none() && !ctx.in_training => {
+            return Err(Refusal::NotForRefunds);
+        }
+        PayWith::FoodStamps => Tender::FoodStamps {
+            amount: -amount,
+            lines: Vec::new(),
+        },
         PayWith::Points => points::give_back(&paying.cart, -amount, source, ctx)?,
         PayWith::Account => match source.and_then(PaidWith::customer) {
             Some(customer) => Tender::Account {
@@ -534,7 +618,7 @@ fn foreign(paying: &Paying<'_>, currency: &str, amount: Option<&str>) -> Result<
     })?;
     let text = amount.ok_or_else(|| bad(Reason::SayHowMuch))?;
     let given = Money::parse(text, rate.currency).map_err(Refusal::amount)?;
-    if given.minor() <= 0 || given.minor() > CASH_MINOR_MAX {
+    if given.minor() <= 0 || given.minor() > rate.currency.like_dollars(CASH_DOLLARS_MAX) {
         return Err(Refusal::amount(Reason::ForeignNotTaken(given)));
     }
     let amount = rate.convert(given, paying.settings.currency);
@@ -557,17 +641,29 @@ pub(crate) fn number_of(text: &str) -> Result<String, Refusal> {
 }
 
 /// Returns one tender; the sale continues if it was the only one.
-pub(crate) fn void(register: &Register, number: u32) -> Decision {
+pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
     if matches!(cart.phase, CartPhase::Selling) {
         return Err(Refusal::NotPaying);
     }
     let there = usize::try_from(number).is_ok_and(|n| (1..=cart.tenders.len()).contains(&n));
-    match there {
-        true => Ok(vec![Event::TenderVoided {
-            cart: cart.id,
-            number,
-        }]),
-        false => Err(Refusal::NoSuchTender { number }),
+    if !there {
+        return Err(Refusal::NoSuchTender { number });
     }
+    let mut events = vec![Event::TenderVoided {
+        cart: cart.id,
+        number,
+    }];
+    let kept = (1..)
+        .zip(&cart.tenders)
+        .filter(|(place, _)| *place != number);
+    let covered = eligible::covered(kept.map(|(_, tender)| tender));
+    if covered != cart.terms.food_stamps
+        && cart.tenders.len() > 1
+        && let Some(mut paying) = Paying::going_on(register, ctx)
+    {
+        paying.cover(covered);
+        events.push(paying.restated());
+    }
+    Ok(events)
 }

@@ -63,6 +63,9 @@ pub struct Terms {
     /// began.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub as_of: Option<LocalTime>,
+    /// What food stamps pay of each line, by its number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub food_stamps: Vec<(u32, Money)>,
 }
 
 pub(crate) fn is_plain<T: Default + PartialEq>(value: &T) -> bool {

@@ -23,7 +23,10 @@ pub struct LocalTime {
 }
 
 impl LocalTime {
-    fn civil(self) -> jiff::civil::DateTime {
+    /// 2025-01-01. No lane ran before then, so a clock that shows an earlier time is wrong.
+    pub const EARLIEST_MS: u64 = 1_735_689_600_000;
+
+    pub(crate) fn civil(self) -> jiff::civil::DateTime {
         let timestamp = i64::try_from(self.unix_ms)
             .ok()
             .and_then(|ms| Timestamp::from_millisecond(ms).ok())

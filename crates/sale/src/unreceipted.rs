@@ -216,7 +216,7 @@ fn within_limits(
         .queries
         .unreceipted_minor(day, &key)
         .saturating_add(here);
-    let left = least_left(limits, before, today);
+    let left = least_left(limits, settings.currency, before, today);
     if asked > left {
         return Err(Refusal::ReturnLimit {
             left: Money::from_minor(left, settings.currency),
@@ -228,9 +228,14 @@ fn within_limits(
     }
 }
 
-fn least_left(limits: &UnreceiptedReturns, before: i64, today: i64) -> i64 {
-    let of_return = limits.return_max_minor.saturating_sub(before);
-    let of_day = limits.day_max_minor.saturating_sub(today);
+fn least_left(
+    limits: &UnreceiptedReturns,
+    currency: money::Currency,
+    before: i64,
+    today: i64,
+) -> i64 {
+    let of_return = limits.return_max(currency).saturating_sub(before);
+    let of_day = limits.day_max(currency).saturating_sub(today);
     of_return.min(of_day).max(0)
 }
 
@@ -246,7 +251,7 @@ pub(crate) fn still_within_limits(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
     }
     for (key, minor) in sums {
         let today = ctx.queries.unreceipted_minor(&cart.day, &key);
-        let left = settings.unreceipted_returns.day_max_minor - today;
+        let left = settings.unreceipted_returns.day_max(settings.currency) - today;
         if minor > left {
             return Err(Refusal::ReturnLimit {
                 left: Money::from_minor(left.max(0), settings.currency),
@@ -308,7 +313,7 @@ pub(crate) fn may_give(
     let allowed = limits.tenders.contains(tender);
     let most = match (allowed, tender) {
         (true, "cash") => {
-            let of_cash = free.saturating_add(limits.cash_max_minor);
+            let of_cash = free.saturating_add(limits.cash_max(amount.currency()));
             of_cash.saturating_sub(given(&|kind| kind == "cash"))
         }
         (true, _) => return Ok(()),

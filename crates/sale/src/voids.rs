@@ -276,12 +276,12 @@ fn next_card<'r>(receipt: &'r Receipt, cart: &Cart) -> Option<(CardSource, Money
     })
 }
 
-/// Refunds a card everything that it was charged, with the tip.
+/// Refunds a card everything that it was charged, with the tip and any surcharge.
 fn refund(of: CardSource, amount: Money, card: &CardPaid, terminal: &str) -> CardWork {
     let is_here = terminal == card.terminal;
     CardWork::Refund {
         amount,
-        tip: card.tip(),
+        tip: Some(card.approval.amount - amount).filter(|extra| extra.minor() > 0),
         of,
         original: card.approval.transaction.clone(),
         charged_at: (!is_here).then(|| card.terminal.clone()),
@@ -350,6 +350,10 @@ fn handed_back(receipt: &Receipt, cart: &Cart, ctx: &Context<'_>) -> Result<Vec<
                 number,
                 face: -face,
                 amount: -amount,
+            },
+            Tender::FoodStamps { amount, .. } => Tender::FoodStamps {
+                amount: -amount,
+                lines: Vec::new(),
             },
             Tender::Cheque { number, amount } => Tender::Cheque {
                 number,

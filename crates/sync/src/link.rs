@@ -7,6 +7,11 @@ use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqReceipt, ReturnHeld};
 /// The way to head office: HTTP in a shop, a simulated WAN in the simulator.
 #[async_trait]
 pub trait HqLink: Send + Sync + 'static {
+    /// Head office's time in milliseconds since 1970, if it can be had.
+    async fn time_ms(&self) -> Option<u64> {
+        None
+    }
+
     /// Delivers a batch. Succeeds once head office holds it durably. After an error nobody knows
     /// whether it does; delivering the batch again is safe.
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError>;

@@ -327,6 +327,7 @@ fn report(tally: &Tally) -> Vec<String> {
         ("paid out", tally.paid_out),
         ("over and short", tally.over_short),
         ("tips", tally.tips),
+        ("surcharges", tally.surcharges),
     ] {
         rows.push(format!("{name} {} × {}", sum.count, sum.amount));
     }

@@ -236,6 +236,10 @@ fn return_command(words: &[&str]) -> Command {
 fn cart_command(words: &[&str]) -> Command {
     match words {
         ["sell", code, rest @ ..] => sell(code, rest),
+        ["date", day, time] => Command::ConfirmDate {
+            day: BusinessDay(own(day)),
+            time: own(time),
+        },
         ["born", day] => Command::ConfirmBirth { born: own(day) },
         ["open"] => Command::OpenCart { reference: None },
         ["open", reference] => Command::OpenCart {
@@ -451,6 +455,7 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
             let amount = rest.first().filter(|text| **text != "tip");
             (PayWith::Card { tip }, amount)
         }
+        "food-stamps" => (PayWith::FoodStamps, rest.first()),
         "points" => (PayWith::Points, rest.first()),
         "account" => (PayWith::Account, rest.first()),
         "voucher" => (PayWith::Voucher { number }, rest.get(1)),
@@ -782,6 +787,7 @@ fn show_staff(event: &Event) -> String {
                 format!("signature {} of entry {}", link.number, link.entry)
             }
         },
+        Event::DateConfirmed { by, at, .. } => format!("date {at} by {by}"),
         Event::TrainingBegun { by, .. } => format!("training begun by {by}"),
         Event::TrainingEnded { by, .. } => format!("training ended by {by}"),
         Event::Training { event } => format!("TRAINING {}", show(event)),

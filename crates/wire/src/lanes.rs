@@ -142,6 +142,14 @@ pub struct Hello {
     pub started: Option<Head>,
 }
 
+/// What time a lane takes it to be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeReport {
+    pub unix_ms: u64,
+    /// Whether a person confirmed it.
+    pub is_confirmed: bool,
+}
+
 /// How the asker stands with the lane that answers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
@@ -162,6 +170,8 @@ pub struct Standing {
     pub seated: bool,
     /// [`Hello::started`] of the process that answers.
     pub started: Head,
+    /// Its time, unless it doubts it or took it from others.
+    pub time: Option<TimeReport>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -17,6 +17,6 @@ pub use hq::{
 };
 pub use lanes::{
     Frame, HandedPaper, Heads, Hello, JoinRefusal, JoinRequest, LaneContact, LaneRequest,
-    LaneResponse, SeenRun, Standing, Verdict, Welcome, question_id,
+    LaneResponse, SeenRun, Standing, TimeReport, Verdict, Welcome, question_id,
 };
 pub use sale::ReturnedGoods;

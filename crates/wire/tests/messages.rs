@@ -155,6 +155,10 @@ fn answers() -> Vec<LaneResponse> {
             ticket: 4712,
             applied: 90_000,
             stamp: STAMP,
+            time: Some(wire::TimeReport {
+                unix_ms: STAMP.wall_ms,
+                is_confirmed: false,
+            }),
             run: Run(42),
             seated: true,
             started: HEAD,

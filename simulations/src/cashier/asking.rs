@@ -85,6 +85,7 @@ impl SimCashier {
                         );
                         self.wrong(Check::AnswersOnce, what);
                     }
+                    self.check_dates(&done);
                     // Now and then an answer is lost between the lane and its window.
                     let lost_permille = self.store.scenario.work.lost_answers_permille;
                     if unheard.is_none() && self.dice.chance(lost_permille) {
@@ -92,6 +93,14 @@ impl SimCashier {
                         continue;
                     }
                     return Ok(done);
+                }
+                Some(Err(Problem::Refused {
+                    refusal: Refusal::DateInDoubt { day, time },
+                    ..
+                })) => {
+                    let command = Command::ConfirmDate { day, time };
+                    self.attempt(&CommandRequest { id: None, command }).await;
+                    sleep(AGAIN_AFTER).await;
                 }
                 Some(Err(Problem::Refused { refusal, .. })) => return Err(refusal),
                 Some(Err(Problem::Stopped { .. })) if self.slot.is_apart() => {
@@ -107,6 +116,15 @@ impl SimCashier {
                     sleep(LOOK_EVERY).await;
                 }
                 Some(Err(Problem::Unavailable { .. })) | None => sleep(AGAIN_AFTER).await,
+            }
+        }
+    }
+
+    /// No scenario starts a clock more than a day off, so a time that is a month off comes from a broken one.
+    fn check_dates(&self, done: &Done) {
+        for at in done.events.iter().filter_map(ledger::time_of) {
+            if at.unix_ms.abs_diff(crate::clock::BEGIN_MS) > 30 * 86_400_000 {
+                self.wrong(Check::ClockForward, format!("an event is dated {at}"));
             }
         }
     }

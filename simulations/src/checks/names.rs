@@ -84,7 +84,7 @@ checks! {
     Chain "chain" "P6"
         "each journal is one unbroken chain of hashes";
     ClockForward "clock-forward" "P6"
-        "the stamps of a journal never go back";
+        "the stamps of a journal never go back, and no event is dated by a broken clock";
     StampsFollow "stamps-follow" "P6"
         "an entry is stamped later than everything its lane had seen, however wrong its wall clock";
     CopiesEqual "copies-equal" "P6"

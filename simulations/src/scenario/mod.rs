@@ -52,6 +52,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("alone-all"),
     scenario!("two-lane-store"),
     scenario!("clock-jump"),
+    scenario!("dead-battery"),
     scenario!("late-join"),
     scenario!("short-logs"),
     scenario!("cloned-disk"),

@@ -418,23 +418,29 @@ fn refused(model: &mut Model, sent: Sent, refusal: Refusal, message: &str, hint:
         (Command::SetQuantity { line, quantity, .. }, Refusal::ReasonNeeded) => {
             open_form(model, Purpose::QuantityReason { line, quantity });
         }
-        (command, refusal) => {
-            sound(model, Sound::Refused);
-            if let Command::Scan { code, .. } | Command::Sell { code, .. } = &command
-                && is_about_goods(&refusal)
-            {
-                let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
-                let why = format!("{} {hint}", sentence(message));
-                return keep_refused(model, code, why, is_unknown);
-            }
-            notify(model, NoticeKind::Refused, message, hint);
-            if matches!(command, Command::SignIn { .. }) {
-                model.signing_in = None;
-                model.outbox.clear();
-            }
-            may_be_approved(model, command, &refusal);
-        }
+        (command, refusal) => show_refusal(model, command, refusal, message, hint),
     }
+}
+
+fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: &str, hint: &str) {
+    if matches!(refusal, Refusal::DateInDoubt { .. } | Refusal::BadDate) {
+        super::close_panels(model);
+        open_form(model, Purpose::ConfirmDate);
+    }
+    sound(model, Sound::Refused);
+    if let Command::Scan { code, .. } | Command::Sell { code, .. } = &command
+        && is_about_goods(&refusal)
+    {
+        let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
+        let why = format!("{} {hint}", sentence(message));
+        return keep_refused(model, code, why, is_unknown);
+    }
+    notify(model, NoticeKind::Refused, message, hint);
+    if matches!(command, Command::SignIn { .. }) {
+        model.signing_in = None;
+        model.outbox.clear();
+    }
+    may_be_approved(model, command, &refusal);
 }
 
 /// Before everything that was entered later.
@@ -543,7 +549,10 @@ fn question(model: &Model, command: &Command, refusal: &Refusal, stamp: u64) -> 
             let (left, of) = (*pieces, names.join(", "));
             (Lack::Piece { left, of }, description)
         }
-        Refusal::WeightNeeded {
+        Refusal::MeasureNeeded {
+            description, unit, ..
+        }
+        | Refusal::WeightNeeded {
             description, unit, ..
         } => (Lack::Weight(*unit), description),
         _ => return None,

@@ -143,6 +143,7 @@ fn ask_first(model: &mut Model, action: Action) {
     };
     let line = model.marked().map(|line| line.number);
     let customer = customer_number(model);
+    let keep = |kind| Purpose::Keep { kind };
     let sure = |text, command| Purpose::Sure { text, command };
     let purpose = match (action, line, customer) {
         (Action::Tax, Some(line), _) => Purpose::Tax { line },
@@ -151,12 +152,8 @@ fn ask_first(model: &mut Model, action: Action) {
             line: model.selected,
         },
         (Action::Reference, ..) => Purpose::Reference,
-        (Action::KeepQuote, ..) => Purpose::Keep {
-            kind: DocumentKind::Quote,
-        },
-        (Action::KeepOrder, ..) => Purpose::Keep {
-            kind: DocumentKind::Order,
-        },
+        (Action::KeepQuote, ..) => keep(DocumentKind::Quote),
+        (Action::KeepOrder, ..) => keep(DocumentKind::Order),
         (Action::VoidSale, ..) if model.cart().is_none() => return refuse(model, &Refusal::NoSale),
         (Action::VoidSale, ..) => Purpose::VoidSale,
         (Action::OpenDrawer, ..) => Purpose::OpenDrawer,
@@ -176,6 +173,8 @@ fn ask_first(model: &mut Model, action: Action) {
         (Action::Voucher, ..) => Purpose::Voucher,
         (Action::CreditNote, ..) => Purpose::CreditNote,
         (Action::Cheque, ..) => Purpose::Cheque,
+        (Action::FoodStamps, ..) => Purpose::FoodStamps,
+        (Action::ConfirmDate, ..) => Purpose::ConfirmDate,
         (Action::ForeignCash, ..) if view.foreign_cash.is_empty() => {
             return tell(model, "told-no-foreign-cash", &[], "");
         }

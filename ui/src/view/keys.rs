@@ -56,6 +56,7 @@ pub fn hint(c: &Canvas<'_>) -> String {
         let id = match question.lack {
             Lack::Age { .. } => "ask-born",
             Lack::Price => "ask-price",
+            Lack::Weight(unit) if !unit.is_weight() => "ask-quantity",
             Lack::Weight(_) => "ask-weight",
             Lack::Serial => "ask-serial",
             Lack::GiftCard => "ask-gift-card",

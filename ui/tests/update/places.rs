@@ -43,6 +43,10 @@ const COMMANDS_BY_HAND: &[(&str, &str)] = &[
     ("keep", "{10001} <Enter> !KeepQuote <Enter>"),
     ("resume", "{10001} <Enter> <F7> <F7>"),
     ("open-day", "!OpenDay"),
+    (
+        "confirm-date",
+        "!ConfirmDate 27.11.2026 <Enter> 9.30 <Enter>",
+    ),
     ("close-day", "!CloseDay 1 <Enter>"),
     ("close-store", "!CloseStore 1 <Enter>"),
     ("open-drawer", "!OpenDrawer 100 <Enter>"),
@@ -247,4 +251,13 @@ fn what_is_done_most_takes_few_keys() {
             bench.told()
         );
     }
+}
+
+#[test]
+fn m23_weights_and_cash_take_a_decimal_comma() {
+    let mut bench = Bench::signed_in();
+    bench.run("4011 <Enter> 0,455 <Enter> 20,00 <F12>");
+    let receipt = bench.model.receipt.as_ref().unwrap();
+    assert_eq!(receipt.lines[0].quantity.milli(), 455);
+    assert_eq!(receipt.tenders[0].amount().minor(), 2000);
 }

@@ -613,6 +613,7 @@ impl<W: Write> PosLog<W> {
             Tender::Cash { .. } | Tender::Rounding { .. } | Tender::ForeignCash { .. } => "Cash",
             Tender::Voucher { .. } => "Voucher",
             Tender::Cheque { .. } => "Check",
+            Tender::FoodStamps { .. } => "FoodStamps",
             Tender::StoreCredit { .. } => &own,
             Tender::GiftCard { .. } => "GiftCard",
             Tender::Points { .. } => &points,
@@ -666,13 +667,20 @@ impl<W: Write> PosLog<W> {
                 if let Some(tip) = card.approval.tip {
                     self.amount("Tip", tip)?;
                 }
+                if let Some(surcharge) = tender.surcharge() {
+                    // An extension, in a namespace of our own.
+                    self.amount_with("Surcharge", surcharge, &[("xmlns", "urn:lanemesh:poslog")])?;
+                }
             }
             Tender::Account { customer, .. } | Tender::Points { customer, .. } => {
                 self.open("StoreAccount", &[])?;
                 self.text("AccountID", &[], &customer.to_string())?;
                 self.close("StoreAccount")?;
             }
-            Tender::Cash { .. } | Tender::Rounding { .. } | Tender::Cheque { .. } => {}
+            Tender::Cash { .. }
+            | Tender::Rounding { .. }
+            | Tender::Cheque { .. }
+            | Tender::FoodStamps { .. } => {}
         }
         Ok(())
     }
@@ -706,6 +714,9 @@ fn unit(line: &Line) -> &'static str {
         Unit::Each => "EA",
         Unit::Kilogram => "KGM",
         Unit::Pound => "LBR",
+        Unit::Metre => "MTR",
+        Unit::Litre => "LTR",
+        Unit::Hour => "HUR",
     }
 }
 

@@ -28,11 +28,11 @@ pub(super) fn item(
     let sold = selling(cells).and_then(|selling| {
         let priced = priced(cells, selling.open_price, currency)?;
         let floor = floor(cells, priced.price, currency)?;
-        if selling.gift_card && priced.sold_by.is_weight() {
+        if selling.gift_card && priced.sold_by.is_measured() {
             let why = "a gift card is sold by the piece";
             return Err(cells.problem("gift_card", why).into());
         }
-        if selling.is_deposit && (priced.sold_by.is_weight() || priced.deposit.is_some()) {
+        if selling.is_deposit && (priced.sold_by.is_measured() || priced.deposit.is_some()) {
             let why = "a deposit is sold by the piece, and has none itself";
             return Err(cells.problem("is_deposit", why).into());
         }
@@ -116,7 +116,7 @@ fn priced(cells: &RowPatch, open_price: bool, currency: Currency) -> Result<Pric
         let why = "a price of 0 would give it away; only items with an e: code or an open price may have it";
         return Err(cells.problem(field, why).into());
     }
-    if deposit.is_some() && sold_by.is_weight() {
+    if deposit.is_some() && sold_by.is_measured() {
         let why = "what is sold by weight has no deposit per piece";
         return Err(cells.problem("deposit", why).into());
     }
@@ -254,7 +254,10 @@ fn price(
         "each" | "ea" | "piece" | "pcs" | "unit" | "units" | "stück" | "stk" => Some(Unit::Each),
         "kg" | "kilogram" => Some(Unit::Kilogram),
         "lb" | "pound" => Some(Unit::Pound),
-        _ => return Err(cells.problem("sold_by", "write each, kg or lb")),
+        "m" | "metre" | "meter" => Some(Unit::Metre),
+        "l" | "litre" | "liter" => Some(Unit::Litre),
+        "h" | "hour" => Some(Unit::Hour),
+        _ => return Err(cells.problem("sold_by", "write each, kg, lb, m, l or h")),
     };
     let mut found = None;
     for (field, unit) in [

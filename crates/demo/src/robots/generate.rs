@@ -107,7 +107,7 @@ impl Shoppers {
                 label(*number, label_price(item, grams)),
                 LineAmount::OnTheLabel,
             ),
-            _ if item.sold_by.is_weight() => {
+            _ if item.sold_by.is_measured() => {
                 let weight = format!("{}.{:03}", grams / 1000, grams % 1000);
                 (code_of(item), LineAmount::Weighed(weight))
             }

@@ -16,6 +16,7 @@ use tokio::sync::{mpsc, watch};
 use wire::{Hello, LaneRequest, LaneResponse, SeenRun, Standing, Verdict};
 
 use crate::Core;
+use crate::clock::Witness;
 use crate::cluster::run_registry::FencingQuestion;
 use crate::replication::journal_mirror::JournalMirror;
 
@@ -144,7 +145,13 @@ impl Heartbeat {
                 self.ask(peer, ticket)
             });
             let mut received = (0_usize, 0_usize);
-            for (peer, standing) in peers.iter().zip(join_all(asks).await) {
+            let answers = join_all(asks).await;
+            let times = answers
+                .iter()
+                .flatten()
+                .map(|answer| (Witness::Sibling(answer.lane), answer.time));
+            self.core.time.hear(times);
+            for (peer, standing) in peers.iter().zip(answers) {
                 let Some(standing) = standing else { continue };
                 tickets.insert(peer.clone(), standing.ticket);
                 received.0 += 1;
@@ -385,6 +392,7 @@ mod tests {
                 verdict,
                 ticket: 1,
                 applied: 0,
+                time: None,
                 stamp: Hlc::default(),
                 run: Run(1),
                 seated: true,

@@ -148,6 +148,7 @@ impl Answerer for RpcHandlers {
             stamp: self.core.stamps.newest(),
             run: self.core.run,
             seated: heard.seated,
+            time: self.core.time.report(),
             started: self.started,
         };
         let pass = Pass::new(&self.core.run_registry, hello.lane, hello.run);

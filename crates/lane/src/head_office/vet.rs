@@ -102,6 +102,13 @@ pub fn unsound(settings: &Settings) -> Option<String> {
             OfflineCards::PAYMENTS_MAX
         ));
     }
+    if let Some(place) = settings.not_sold.iter().position(|ban| !ban.is_sound()) {
+        return Some(format!(
+            "not_sold number {} names no goods, or a day or time that does not exist: write days like \"sun\", \
+             \"12-25\" or \"2027-05-09\", and times like \"06:00\"",
+            place + 1
+        ));
+    }
     if !settings.points.is_sound() {
         return Some(
             "points are worth less than nothing, or their step is none: write a step of 1 to 1000000, and \

@@ -103,6 +103,9 @@ impl Task {
         Ok(match decision {
             Ok(mut events) => {
                 note_place(&mut events, self.now.head);
+                if let Some(Event::DateConfirmed { at, .. }) = events.last_mut() {
+                    *at = self.time.rezoned(*at, &settings.time_zone);
+                }
                 Decision::Made(events, None)
             }
             Err(Undecided::Refused(refusal)) => {

@@ -48,7 +48,7 @@ impl Rights for LaneRights<'_> {
         self.now().may_spend(key, much)
     }
 
-    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum_minor: i64) -> bool {
-        self.now().may_take_offline(limits, payments, sum_minor)
+    fn may_take_offline(&self, limits: &OfflineCards, payments: u32, sum: money::Money) -> bool {
+        self.now().may_take_offline(limits, payments, sum)
     }
 }

@@ -90,13 +90,13 @@ fn what_is_given_back_without_a_receipt_is_counted_by_person_and_day() {
 fn more_than_a_day_may_come_to_goes_to_a_person_once() {
     let mut shop = Shop::with_lanes("ab");
     let limits = UnreceiptedReturns {
-        day_max_minor: 5000,
+        day_max_minor: Some(5000),
         ..UnreceiptedReturns::default()
     };
     shop.apply(&Proposal::Reference {
         author: "manager".to_owned(),
         records: vec![Record::Settings(Settings {
-            unreceipted_returns: limits,
+            unreceipted_returns: Box::new(limits),
             ..Settings::default()
         })],
     });

@@ -59,6 +59,7 @@ fn terms() -> Terms {
         HandOff::Amount(usd(50)),
     ];
     Terms {
+        food_stamps: Vec::new(),
         place: SoldAt {
             store: "12".to_owned(),
             store_groups: words(&["north"]),
@@ -243,6 +244,10 @@ pub fn tenders() -> Vec<Tender> {
             points: 300,
             amount,
             left: 40,
+        },
+        Tender::FoodStamps {
+            amount,
+            lines: vec![(1, amount)],
         },
         Tender::Card {
             amount: usd(200),
@@ -429,6 +434,7 @@ fn full_receipt() -> Receipt {
         tax: usd(8),
         promotions: vec![promotion.clone()],
         tax_detail: TaxDetail {
+            food_stamps: None,
             exempt: true,
             deposit_taxed: true,
             parts: vec![part.clone()],
@@ -808,6 +814,11 @@ fn other_events() -> Vec<Event> {
         Event::CustomerErased {
             customer: "700".into(),
             reason: "asked for it".to_owned(),
+            by: by(),
+            at,
+        },
+        Event::DateConfirmed {
+            was: at,
             by: by(),
             at,
         },

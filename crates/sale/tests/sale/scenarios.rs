@@ -138,7 +138,16 @@ fn the_guide_tells_the_defaults() {
     let written = written.split("```").next().unwrap();
     let told: Settings = toml::from_str(written).unwrap();
     let usual = Settings::default();
-    assert_eq!(told.unreceipted_returns, usual.unreceipted_returns);
+    let limits = |settings: &Settings| {
+        let (of, usd) = (&settings.unreceipted_returns, settings.currency);
+        (
+            of.return_max(usd),
+            of.day_max(usd),
+            of.cash_max(usd),
+            of.tenders.clone(),
+        )
+    };
+    assert_eq!(limits(&told), limits(&usual));
     let action = catalog::Permission::ReturnUnreceipted;
     assert_eq!(told.role_for(action), usual.role_for(action));
 }

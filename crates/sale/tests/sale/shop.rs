@@ -323,6 +323,7 @@ impl Reference for Books {
 /// What the lane knows of suspended sales: its own and those of other lanes.
 #[derive(Default)]
 pub struct Known {
+    pub doubts_date: bool,
     pub suspended: BTreeMap<String, Cart>,
     pub unshared_receipts: u64,
     pub receipts: BTreeMap<String, SoldReceipt>,
@@ -443,6 +444,10 @@ impl Known {
 }
 
 impl StoreQueries for Known {
+    fn doubts_date(&self) -> bool {
+        self.doubts_date
+    }
+
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
         match (self.stands_for.get(id), self.customers.get(id)) {
             (Some(other), _) => self.customer(reference, other),

@@ -1,0 +1,354 @@
+//! The time that a lane sells by: its machine's clock, unless something shows that this is wrong.
+//!
+//! - A clock that is behind the journal, far ahead of it, or that jumps, is *doubted*. The lane then counts on from
+//!   the last time that it trusted, and starts no sale until it knows better.
+//! - Siblings and head office are witnesses, and the time that most agree on wins. A corrected lane does not pass
+//!   its time on, so a wrong time cannot outlive its source.
+//! - Without witnesses, or when they are evenly split by hours, a person confirms the date.
+//!
+//! The machine's own clock is never set.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use ledger::{Fact, LaneId};
+use providers::{Clock, SharedClock};
+use sale::LocalTime;
+use storage::{Journal, StorageError};
+
+const HOUR_MS: i64 = 3_600_000;
+/// Clocks that differ by no more than this agree.
+const TOLERANCE_MS: i64 = 5 * 60_000;
+/// An even split about less than this is not worth interrupting a cashier.
+const DISPUTE_MS: i64 = 2 * HOUR_MS;
+/// How long a lane may have been switched off without asking for the date.
+const OFF_MS_MAX: i64 = 14 * 24 * HOUR_MS;
+/// The same for a machine that slept, which looks just like a clock that jumped forward.
+const ASLEEP_MS_MAX: i64 = 20 * HOUR_MS;
+/// How long a witness's word counts.
+const HEARD_MS_MAX: i64 = 60_000;
+/// How many of the journal's last entries are searched for a time.
+const ENTRIES_MAX: usize = 1000;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Witness {
+    Sibling(LaneId),
+    HeadOffice,
+}
+
+/// Where the lane's time comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    Machine,
+    Witnesses,
+    Person,
+    Guess,
+}
+
+#[derive(Clone, Copy)]
+struct Vote {
+    /// Its wall time minus this lane's monotonic time.
+    base_ms: i64,
+    heard_ms: i64,
+    is_confirmed: bool,
+}
+
+struct State {
+    source: Source,
+    /// The last readings of the machine's wall clock and monotonic clock.
+    machine_ms: i64,
+    monotonic_ms: i64,
+    /// What is added to the machine's time.
+    offset_ms: i64,
+    /// The time stands still rather than go behind this, unless it is corrected.
+    floor_ms: i64,
+    votes: BTreeMap<Witness, Vote>,
+}
+
+impl State {
+    fn now_ms(&self) -> i64 {
+        (self.machine_ms + self.offset_ms).max(self.floor_ms)
+    }
+
+    fn set(&mut self, now_ms: i64, source: Source) {
+        let is_machines = (now_ms - self.machine_ms).abs() <= TOLERANCE_MS;
+        self.offset_ms = if is_machines {
+            0
+        } else {
+            now_ms - self.machine_ms
+        };
+        self.source = match source {
+            Source::Witnesses if is_machines => Source::Machine,
+            source => source,
+        };
+        if now_ms < self.floor_ms - TOLERANCE_MS {
+            self.floor_ms = now_ms;
+        }
+    }
+
+    /// Trusts the machine's clock if it fits the time that was expected.
+    fn judge(&mut self, expected_ms: i64, ahead_ms_max: i64) {
+        if (-TOLERANCE_MS..=ahead_ms_max).contains(&(self.machine_ms - expected_ms)) {
+            self.set(self.machine_ms, Source::Machine);
+        } else {
+            self.set(expected_ms, Source::Guess);
+        }
+    }
+
+    fn advance(&mut self, machine_ms: i64, monotonic_ms: i64) {
+        let passed_ms = monotonic_ms - self.monotonic_ms;
+        let jump_ms = machine_ms - self.machine_ms - passed_ms;
+        self.floor_ms = self.now_ms();
+        (self.machine_ms, self.monotonic_ms) = (machine_ms, monotonic_ms);
+        self.votes
+            .retain(|_, vote| monotonic_ms - vote.heard_ms <= HEARD_MS_MAX);
+        if jump_ms.abs() > TOLERANCE_MS {
+            // The monotonic clock may have stood still, and the votes with it.
+            self.votes.clear();
+            let ahead_ms_max = if self.source == Source::Guess {
+                OFF_MS_MAX
+            } else {
+                ASLEEP_MS_MAX
+            };
+            self.judge(self.floor_ms + passed_ms, ahead_ms_max);
+        }
+    }
+
+    /// The times with the most support, this lane's first. A person outweighs one clock, but not two.
+    fn leading(&self) -> Vec<i64> {
+        let own =
+            (self.source != Source::Guess).then(|| (self.now_ms(), self.source == Source::Person));
+        let others = self
+            .votes
+            .values()
+            .map(|vote| (vote.base_ms + self.monotonic_ms, vote.is_confirmed));
+        let all: Vec<(i64, bool)> = own.into_iter().chain(others).collect();
+        let support = |ms: i64| -> u32 {
+            let agreeing = all
+                .iter()
+                .filter(|(other, _)| (other - ms).abs() <= TOLERANCE_MS);
+            agreeing
+                .map(|(_, is_confirmed)| 2 + u32::from(*is_confirmed))
+                .sum()
+        };
+        let times = all.iter().map(|(ms, _)| *ms);
+        let most = times.clone().map(support).max();
+        times.filter(|ms| Some(support(*ms)) == most).collect()
+    }
+}
+
+fn is_disputed(times: &[i64]) -> bool {
+    times.iter().any(|ms| (ms - times[0]).abs() > DISPUTE_MS)
+}
+
+/// Bounded, so that no sum of times overflows.
+fn signed(ms: impl TryInto<i64>) -> i64 {
+    ms.try_into().unwrap_or(i64::MAX).min(1 << 56)
+}
+
+pub struct LaneClock {
+    machine: SharedClock,
+    state: Mutex<State>,
+}
+
+impl LaneClock {
+    /// `last_ms` is the last time in the lane's journal.
+    pub fn new(machine: SharedClock, last_ms: Option<u64>) -> Arc<LaneClock> {
+        let machine_ms = machine.wall_ms();
+        let floor_ms = signed(last_ms.unwrap_or(machine_ms).max(LocalTime::EARLIEST_MS));
+        let mut state = State {
+            source: Source::Machine,
+            machine_ms: signed(machine_ms),
+            monotonic_ms: signed(machine.monotonic().as_millis()),
+            offset_ms: 0,
+            floor_ms,
+            votes: BTreeMap::new(),
+        };
+        state.judge(floor_ms, OFF_MS_MAX);
+        let state = Mutex::new(state);
+        Arc::new(LaneClock { machine, state })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        state.advance(
+            signed(self.machine.wall_ms()),
+            signed(self.machine.monotonic().as_millis()),
+        );
+        state
+    }
+
+    /// The machine's clock, uncorrected.
+    pub fn machine(&self) -> SharedClock {
+        self.machine.clone()
+    }
+
+    /// Whether a person has to confirm the date.
+    pub fn is_in_doubt(&self) -> bool {
+        let state = self.state();
+        match state.source {
+            Source::Guess => true,
+            Source::Person => false,
+            Source::Machine | Source::Witnesses => is_disputed(&state.leading()),
+        }
+    }
+
+    /// The time, if this lane knows it first-hand.
+    pub fn report(&self) -> Option<wire::TimeReport> {
+        let state = self.state();
+        matches!(state.source, Source::Machine | Source::Person).then(|| wire::TimeReport {
+            unix_ms: state.now_ms().unsigned_abs(),
+            is_confirmed: state.source == Source::Person,
+        })
+    }
+
+    /// Takes what witnesses have just said, and follows the majority.
+    pub fn hear(&self, reports: impl IntoIterator<Item = (Witness, Option<wire::TimeReport>)>) {
+        let mut state = self.state();
+        let heard_ms = state.monotonic_ms;
+        for (witness, report) in reports {
+            state.votes.remove(&witness);
+            if let Some(report) = report.filter(|report| report.unix_ms >= LocalTime::EARLIEST_MS) {
+                let vote = Vote {
+                    base_ms: signed(report.unix_ms) - heard_ms,
+                    heard_ms,
+                    is_confirmed: report.is_confirmed,
+                };
+                state.votes.insert(witness, vote);
+            }
+        }
+        let leading = state.leading();
+        if let Some(&agreed_ms) = leading.first()
+            && !is_disputed(&leading)
+            && (state.source == Source::Guess || (agreed_ms - state.now_ms()).abs() > TOLERANCE_MS)
+        {
+            state.set(agreed_ms, Source::Witnesses);
+        }
+    }
+
+    /// Takes the time from a person.
+    pub fn confirm(&self, unix_ms: u64) {
+        self.state().set(signed(unix_ms), Source::Person);
+    }
+
+    /// What a person should know about the clock.
+    pub fn warning(&self, language: catalog::Language) -> Option<String> {
+        let phrase = match self.is_in_doubt() {
+            true => i18n::clock::IN_DOUBT,
+            false if self.state().offset_ms != 0 => i18n::clock::CORRECTED,
+            false => return None,
+        };
+        Some(phrase.said(language).to_owned())
+    }
+}
+
+impl Clock for LaneClock {
+    fn wall_ms(&self) -> u64 {
+        self.state().now_ms().unsigned_abs()
+    }
+
+    fn monotonic(&self) -> Duration {
+        self.machine.monotonic()
+    }
+
+    fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
+        self.machine.sleep(duration)
+    }
+}
+
+/// The time of a lane's last event. Stamps count only if there is none: they follow the machine's clock, and stay
+/// ahead for good once that was.
+pub fn last_time_ms(journal: &Journal, lane: LaneId) -> Result<Option<u64>, StorageError> {
+    let mut stamp_ms = None;
+    for seq in (1..journal.head(lane).next_seq).rev().take(ENTRIES_MAX) {
+        let Some(Ok(body)) = journal
+            .read(lane, seq, 1, 1)?
+            .pop()
+            .map(|entry| entry.body())
+        else {
+            continue;
+        };
+        if let Fact::Register { event, .. } = &body.fact
+            && let Some(at) = ledger::time_of(event)
+        {
+            return Ok(Some(at.unix_ms));
+        }
+        stamp_ms = Some(body.hlc.wall_ms);
+    }
+    Ok(stamp_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use super::*;
+
+    const NOW: u64 = 1_795_773_600_000;
+    const DAY: u64 = 86_400_000;
+    const IN_2020: u64 = 1_577_836_800_000;
+
+    struct Machine(AtomicU64);
+
+    impl Clock for Machine {
+        fn wall_ms(&self) -> u64 {
+            self.0.load(Ordering::Relaxed)
+        }
+        fn monotonic(&self) -> Duration {
+            Duration::ZERO
+        }
+        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
+            unreachable!()
+        }
+    }
+
+    /// Starts a lane that last sold yesterday, sets its clock to each time in turn, and lets witnesses speak.
+    #[track_caller]
+    fn check(times: &[u64], heard: &[u64], expected: Option<u64>) -> Arc<LaneClock> {
+        let machine = Arc::new(Machine(times[0].into()));
+        let clock = LaneClock::new(machine.clone(), Some(NOW - DAY));
+        for time in times {
+            machine.0.store(*time, Ordering::Relaxed);
+            assert!(clock.wall_ms() >= NOW - DAY);
+        }
+        let witnesses = [Witness::HeadOffice, Witness::Sibling(LaneId([1; 16]))];
+        let reports = heard.iter().map(|&unix_ms| {
+            Some(wire::TimeReport {
+                unix_ms,
+                is_confirmed: false,
+            })
+        });
+        clock.hear(witnesses.into_iter().zip(reports));
+        assert_eq!((!clock.is_in_doubt()).then(|| clock.wall_ms()), expected);
+        clock
+    }
+
+    #[test]
+    fn t9_a_lane_alone_asks_for_a_date_that_cannot_be_right() {
+        check(&[NOW], &[], Some(NOW));
+        check(&[NOW, NOW - 1000], &[], Some(NOW));
+        check(&[IN_2020, NOW], &[], Some(NOW));
+        for times in [
+            &[IN_2020][..],
+            &[NOW + 400 * DAY],
+            &[NOW, IN_2020],
+            &[NOW, NOW + DAY],
+        ] {
+            let clock = check(times, &[], None);
+            assert_eq!(clock.report(), None);
+            clock.confirm(NOW);
+            assert_eq!((clock.is_in_doubt(), clock.wall_ms()), (false, NOW));
+        }
+    }
+
+    #[test]
+    fn t9_the_majority_corrects_a_clock() {
+        assert_eq!(check(&[IN_2020], &[NOW], Some(NOW)).report(), None);
+        check(&[NOW + DAY], &[NOW, NOW], Some(NOW));
+        check(&[NOW], &[NOW + DAY, NOW], Some(NOW));
+        check(&[NOW], &[IN_2020], Some(NOW));
+        check(&[NOW], &[NOW + DAY], None);
+    }
+}

@@ -1,0 +1,75 @@
+//! Hours and days in which goods may not be sold. They are checked at the scan and again when payment begins.
+
+use catalog::{GoodsFilter, Item, SalesBan};
+use jiff::civil::Date;
+
+use crate::{Cart, Context, Line, LocalTime, Refusal};
+
+impl Line {
+    pub(crate) fn is_among(&self, goods: &GoodsFilter) -> bool {
+        goods.matches(&self.item, &self.department, &self.detail.attributes)
+    }
+}
+
+pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let is_among =
+        |goods: &GoodsFilter| goods.matches(&item.id, &item.department, &item.selling.attributes);
+    check(&item.description, is_among, ctx)
+}
+
+pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+    if ctx.reference.settings().not_sold.is_empty() {
+        return Ok(());
+    }
+    for line in cart
+        .live_lines()
+        .filter(|line| line.detail.returned.is_none())
+    {
+        check(&line.description, |goods| line.is_among(goods), ctx)?;
+        for part in line
+            .detail
+            .kit
+            .iter()
+            .filter_map(|part| ctx.reference.item(&part.item))
+        {
+            check_item(&part, ctx)?;
+        }
+    }
+    Ok(())
+}
+
+fn check(
+    description: &str,
+    is_among: impl Fn(&GoodsFilter) -> bool,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let bans = &ctx.reference.settings().not_sold;
+    if bans
+        .iter()
+        .any(|ban| is_among(&ban.goods) && is_in_force(ban, ctx.now))
+    {
+        let description = description.to_owned();
+        return Err(Refusal::NotSoldNow { description });
+    }
+    Ok(())
+}
+
+fn is_in_force(ban: &SalesBan, now: LocalTime) -> bool {
+    let begins_on = |date: Date| {
+        let weekday = date.weekday().to_monday_zero_offset().unsigned_abs();
+        let (weekday, date) = (SalesBan::WEEKDAYS[usize::from(weekday)], date.to_string());
+        ban.days.is_empty()
+            || ban
+                .days
+                .iter()
+                .any(|day| day == weekday || date.ends_with(day))
+    };
+    // Times written as hh:mm sort as text.
+    let (today, time) = (now.civil().date(), &*now.hour_minute());
+    let from = ban.from.as_deref().unwrap_or("00:00");
+    let until = ban.until.as_deref().unwrap_or("24:00");
+    if from < until {
+        return (from..until).contains(&time) && begins_on(today);
+    }
+    (time >= from && begins_on(today)) || (time < until && today.yesterday().is_ok_and(begins_on))
+}

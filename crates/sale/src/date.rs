@@ -1,0 +1,64 @@
+//! A lane that doubts its date starts nothing that belongs to a day until a person has confirmed it. A sale that
+//! is already open has its day, and can be finished.
+
+use catalog::Permission;
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
+
+use crate::decide::Decision;
+use crate::people::Who;
+use crate::{BusinessDay, Context, Event, LocalTime, Refusal};
+
+/// How far a cashier's watch may be behind the lane.
+const BEHIND_MS_MAX: u64 = 15 * 60_000;
+/// A date further ahead is more likely a typing mistake than a long closure.
+const AHEAD_MS_MAX: u64 = 300 * 86_400_000;
+
+pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
+    let is_dated = |event: &Event| {
+        matches!(
+            event,
+            Event::CartOpened { .. }
+                | Event::Resumed { .. }
+                | Event::DayOpened { .. }
+                | Event::StoreClosed { .. }
+                | Event::DrawerOpened { .. }
+                | Event::CashMoved { .. }
+        )
+    };
+    if events.iter().any(is_dated) && ctx.queries.doubts_date() {
+        return Err(Refusal::DateInDoubt {
+            day: ctx.now.business_day(),
+            time: ctx.now.hour_minute(),
+        });
+    }
+    Ok(())
+}
+
+/// Any cashier may answer the lane's question with a likely date. Anything else needs a permission.
+pub(crate) fn confirm(who: &Who<'_>, day: &BusinessDay, time: &str, ctx: &Context<'_>) -> Decision {
+    let at = parse(day, time, ctx.now.offset_minutes).ok_or(Refusal::BadDate)?;
+    let now_ms = ctx.now.unix_ms;
+    let likely = now_ms.saturating_sub(BEHIND_MS_MAX)..now_ms.saturating_add(AHEAD_MS_MAX);
+    if !ctx.queries.doubts_date() || !likely.contains(&at.unix_ms) {
+        who.may(Permission::SetClock, ctx)?;
+    }
+    Ok(vec![Event::DateConfirmed {
+        was: ctx.now,
+        by: who.id(),
+        at,
+    }])
+}
+
+fn parse(day: &BusinessDay, time: &str, offset_minutes: i32) -> Option<LocalTime> {
+    let civil = DateTime::strptime("%Y-%m-%d %H:%M", format!("{day} {}", time.trim())).ok()?;
+    let moment = Offset::from_seconds(offset_minutes * 60)
+        .ok()?
+        .to_timestamp(civil)
+        .ok()?;
+    let unix_ms = u64::try_from(moment.as_millisecond()).ok()?;
+    (unix_ms >= LocalTime::EARLIEST_MS).then_some(LocalTime {
+        unix_ms,
+        offset_minutes,
+    })
+}
