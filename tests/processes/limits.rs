@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use sale::{Command, Event, Receipt, UsedUp, WhyUsedUp};
 
-use crate::common::{Lane, Store, plain_items, runtime};
+use crate::common::{Lane, Store, plain_items, run, run_json, runtime, scan, text};
 
 /// How many of the door-buster there are in the store.
 const IN_STORE: u32 = 6;
@@ -205,4 +205,42 @@ fn a_register_that_is_cut_off_gives_none_of_what_is_limited_in_the_store() {
         store.settle().await;
         store.assert_verified();
     });
+}
+
+#[test]
+fn r1_r6_r9_stamps_gifts_and_printed_coupons_work_across_lanes() {
+    runtime().block_on(async {
+let store = Store::start(2, false).await;
+let goods = Goods::on_sale(&store).await;
+let (gift, coffee) = (&goods.limited, &goods.once);
+let promotions = format!(
+r#"schema = 1
+promotion = [
+  {{ id = "card", name = "Card", percent_off = 50, items = ["{coffee}", "typo"], stamp_card = 2 }},
+  {{ id = "print", name = "Print", next_coupon = {{ code = "BACK", valid_days = 14 }} }},
+  {{ id = "gift", name = "Gift", percent_off = 100, items = ["{gift}"], add_gift = true, coupon = "BACK" }},
+]"#);
+let (first, second) = (&store.lanes[0], &store.lanes[1]);
+let report = first.client.import(Some("promotions"), promotions.clone().into_bytes(), &mut |_| ()).await.expect("it is imported");
+assert_eq!(report["warnings"][0], "line 3: card: the item 'typo' is not in the catalog");
+store.settle().await;
+first.sign_in().await;
+second.sign_in().await;
+let (receipt, _) = sell_once(first, &goods).await;
+assert_eq!(given(&receipt, "card"), 0);
+store.settle().await;
+assert!(second.try_do(scan(&format!("BACK:{}", receipt.id))).await.is_err());
+second.scan(&receipt.detail.coupons_printed[0].handed().to_string()).await;
+let (receipt, _) = sell_once(second, &goods).await;
+assert_eq!((given(&receipt, "card"), given(&receipt, "gift")), (1, 1));
+store.settle().await;
+
+let [file, items, sales] = ["try.toml", "try.csv", "sales.csv"].map(|name| store.folder.path().join(name));
+std::fs::write(&file, promotions).expect("it is written");
+std::fs::write(&items, demo::sample::text_of("items")).expect("it is written");
+run(&["export", text(&store.lane_folder(1)), "--format=csv", "--out", text(&sales)]);
+let (code, tried) = run_json(&["promotions", "try", text(&file), "--catalog", text(&items), "--baskets", text(&sales)]);
+assert_eq!((code, tried["baskets"].as_u64()), (0, Some(2)), "{tried}");
+assert_eq!(tried["promotions"][0]["times"], 1, "{tried}");
+});
 }

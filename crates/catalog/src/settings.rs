@@ -89,6 +89,9 @@ pub struct Settings {
     /// Whether a deposit is taxed like what it is charged with.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposits_taxed: bool,
+    /// Whether a manufacturer's coupon lowers the amount that sales tax is added to, as a store's own does.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub manufacturer_coupons_reduce_tax: bool,
     /// What happens with goods that are past their best-before date.
     #[serde(skip_serializing_if = "PastBestBefore::is_default")]
     #[schemars(!skip_serializing_if)]
@@ -133,7 +136,7 @@ pub struct Settings {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PartReturns {
-    /// For each piece, its share of what the line cost.
+    /// The pieces that carry a discount count as returned first, each for what it cost.
     #[default]
     Prorated,
     /// The most expensive pieces count as returned first, so the customer keeps a discount as long as they keep
@@ -430,6 +433,7 @@ impl Default for Settings {
             self_checkout_lanes: BTreeSet::new(),
             tax_rounding: TaxRounding::Line,
             deposits_taxed: false,
+            manufacturer_coupons_reduce_tax: false,
             past_best_before: PastBestBefore::Warn,
             quantity_reasons: false,
             exempt_from_included: false,

@@ -295,14 +295,19 @@ impl Paper {
             let earned = paper::PointsEarned { points }.said(words.0);
             self.doc.text(Align::Center, Emphasis::Plain, &earned);
         }
-        // The receipt's number makes each coupon valid once. In training there are none.
-        let coupons = receipt.totals.next_coupons.iter();
-        for code in coupons.filter(|_| !receipt.detail.training) {
+        let coupons = receipt.detail.coupons_printed.iter();
+        for coupon in coupons.filter(|_| !receipt.detail.training) {
             let label = words.say(paper::NEXT_COUPON);
             self.doc.push(Block::Blank);
             self.doc.text(Align::Center, Emphasis::Bold, label);
-            self.doc
-                .push(Block::Barcode(format!("{code}:{}", receipt.id)));
+            if let Some(day) = &coupon.until {
+                let until = paper::CouponUntil { day }.said(words.0);
+                self.doc.text(Align::Center, Emphasis::Plain, &until);
+            }
+            // Most rolls are too narrow for the bars of such a long code, and show it as text.
+            let code = coupon.handed().to_string();
+            self.doc.push(Block::Qr(code.clone()));
+            self.doc.push(Block::Barcode(code));
         }
     }
 

@@ -68,6 +68,8 @@ pub struct ImportReport {
     pub summary: ImportSummary,
     /// Letters in the names of items that receipts cannot show: no font on the lane's computer has them.
     pub missing_letters: String,
+    /// What took effect but is probably a mistake, such as a name in a promotion that matches nothing.
+    pub warnings: Vec<String>,
     #[serde(skip)]
     last_left_out: Option<u64>,
 }
@@ -293,6 +295,9 @@ async fn import_promotions(
     let currency = lane.read(|tables| Ok(StoreView::new(tables).settings().currency))?;
     let (text, mut report) = read_promotions(source, currency)?;
     if let Some(text) = text {
+        report
+            .warnings
+            .extend(crate::promotion_names::unknown(lane, &text).await?);
         let records = vec![Record::Promotions(text)];
         change(lane, source, records, &mut report).await?;
         report.imported = 1;
@@ -306,9 +311,15 @@ fn read_promotions(
     currency: Currency,
 ) -> Result<(Option<String>, ImportReport), ImportError> {
     let text = read_text(source)?;
-    let checked =
-        PromotionFile::parse(&text).and_then(|file| CompiledBook::compile(&file, currency));
     let mut report = ImportReport::new("promotions");
+    let checked = PromotionFile::parse(&text).and_then(|file| {
+        report.warnings.extend(
+            promotions::slips(&file, currency)
+                .iter()
+                .map(ToString::to_string),
+        );
+        CompiledBook::compile(&file, currency)
+    });
     let Err(problems) = checked else {
         return Ok((Some(text), report));
     };
@@ -321,7 +332,7 @@ fn read_promotions(
             row: u64::from(problem.line),
             column: None,
             value: String::new(),
-            message: format!("{} {}", problem.message, problem.hint),
+            message: format!("{}: {}", problem.message, problem.hint),
         })
         .collect();
     Ok((None, report))

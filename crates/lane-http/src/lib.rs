@@ -5,6 +5,7 @@ mod client;
 mod employees;
 pub mod import;
 pub mod pins;
+mod promotion_names;
 mod server;
 
 pub use client::{ClientError, Invitation, LaneClient};

@@ -253,12 +253,7 @@ impl Customers<'_> {
     fn add_history(&mut self, id: &CustomerId, more: Counted) -> Result<(), TableError> {
         let key = id.0.as_bytes();
         let mut history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
-        history.receipts = history.receipts.saturating_add(more.history.receipts);
-        history.spent_minor = history.spent_minor.saturating_add(more.history.spent_minor);
-        for (promotion, times) in more.history.given {
-            let sum = history.given.entry(promotion).or_default();
-            *sum = sum.saturating_add(times);
-        }
+        history.merge(more.history);
         if history != PurchaseHistory::default() {
             self.put(Table::History, key, &history)?;
         }

@@ -38,6 +38,7 @@ impl Rules<'_, '_> {
         let over = record.returned_too_much();
         self.put(Table::Receipt, receipt.id.as_bytes(), &record)?;
         self.history(receipt)?;
+        self.history_back(receipt, &ReceiptRecord::default(), &record)?;
         self.purchase(receipt, global)?;
         self.given(receipt, &record)?;
         // Its returns may have come before it did.
@@ -119,14 +120,40 @@ impl Rules<'_, '_> {
             row(self.tables, Table::History, key)?.unwrap_or_default();
         history.add(receipt);
         self.put(Table::History, key, &history)?;
-        self.bought(&customer, receipt)
+        self.bought(&customer, receipt.bought())
+    }
+
+    /// Takes returned goods off the history of the customer who bought them.
+    pub(crate) fn history_back(
+        &mut self,
+        receipt: &Receipt,
+        before: &ReceiptRecord,
+        after: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        let (before, after) = (&before.returned_milli, &after.returned_milli);
+        if before == after {
+            return Ok(());
+        }
+        let Some(customer) = self.customer_on(receipt)? else {
+            return Ok(());
+        };
+        let key = customer.0.as_bytes();
+        let mut history: PurchaseHistory =
+            row(self.tables, Table::History, key)?.unwrap_or_default();
+        history.take_back(receipt, before, after);
+        self.put(Table::History, key, &history)?;
+        self.bought(&customer, receipt.bought_change(before, after))
     }
 
     /// Counts what a customer bought, by item.
-    fn bought(&mut self, customer: &CustomerId, receipt: &Receipt) -> Result<(), TableError> {
+    fn bought(
+        &mut self,
+        customer: &CustomerId,
+        change: BTreeMap<&ItemId, i64>,
+    ) -> Result<(), TableError> {
         let view = StoreView::new(self.tables);
         let mut counted = Vec::new();
-        for (item, pieces) in receipt.bought() {
+        for (item, pieces) in change {
             let before = view.bought(customer, item)?;
             counted.push((bought_key(customer, item), before.saturating_add(pieces)));
         }

@@ -8,7 +8,7 @@ use money::{Currency, Money, Quantity, Rate, Rounding};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::PricingPhase;
+use crate::{MonthlyTotals, PricingPhase};
 
 /// A promotion's short code, such as `fruit-friday`.
 #[derive(
@@ -165,6 +165,10 @@ pub struct Shopper {
     pub bought: BTreeMap<ItemId, u32>,
     /// How often this customer was given each promotion that is limited per customer.
     pub given: BTreeMap<PromotionId, u32>,
+    /// The stamps collected on each stamp card, including those of full cards.
+    pub stamps: BTreeMap<String, i64>,
+    /// By month, such as `2026-05`.
+    pub months: BTreeMap<String, MonthlyTotals>,
 }
 
 /// The store's local time, given by the caller.
@@ -220,6 +224,12 @@ pub struct NextCoupon {
     pub promotion: PromotionId,
     pub code: String,
     pub count: u32,
+    /// For how many days after the sale it is valid.
+    pub valid_days: Option<u32>,
+    /// The lines that earned it.
+    pub lines: Vec<u32>,
+    /// For each coupon, how much of those lines can be returned before it is no longer earned, in minor units.
+    pub margins_minor: Vec<i64>,
 }
 
 /// The discounts of a basket, in the order of the promotions' ids, manual discounts last.

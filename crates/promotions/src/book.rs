@@ -14,11 +14,11 @@ use money::{Currency, Quantity, Rate};
 use crate::solver::{Reward, SetOffer};
 use crate::time::Schedule;
 use crate::{
-    Choose, Exclusive, Instant, Of, Over, PricingPhase, PromotionId, PromotionLimits, Spread,
-    TaxBasis, Validity, Where, Within,
+    Choose, Exclusive, Instant, Matching, Of, Over, Period, PricingPhase, PromotionId,
+    PromotionLimits, Spread, TaxBasis, Validity, Where, Within,
 };
 pub(crate) use compile::phase;
-use dominated::goods;
+pub(crate) use dominated::goods;
 use index::Index;
 pub(crate) use select::{LineKeys, Names, Numbers, Select};
 
@@ -50,6 +50,11 @@ pub struct CompiledBook {
     looks_at_tenders: bool,
     is_limited: bool,
     looks_at_birthdays: bool,
+    looks_at_months: bool,
+    looks_at_history: bool,
+    /// The codes of coupons that are valid only as a register printed them.
+    printed: BTreeSet<String>,
+    gifts: Vec<(PromotionId, ItemId)>,
     /// When its promotions hold, each only once; one more than `SCHEDULES_MAX` where they are more.
     schedules: Vec<Schedule>,
 }
@@ -77,6 +82,8 @@ pub(crate) struct Compiled {
     pub of: Option<Of>,
     pub limits: PromotionLimits,
     pub cap: Option<i64>,
+    pub allowance: Option<(i64, Period)>,
+    pub funded_by: Option<String>,
     pub spread: Spread,
     pub over: Over,
     pub needs: Vec<Needed>,
@@ -101,6 +108,10 @@ pub(crate) struct Glance {
     /// Whether something must be in the basket for it, or for a part of what it gives.
     pub needy: bool,
     pub capped: bool,
+    /// Whether a discount per unit depends on the number of units.
+    pub stepped: bool,
+    /// Whether the units of a set must match each other.
+    pub matched: bool,
     /// Whether it takes every line that meets it, fees apart, by the one part that it has.
     pub takes_all_met: bool,
     /// Whether prices decide on what it is for.
@@ -137,6 +148,7 @@ pub(crate) struct Customers {
     pub every_purchases: Option<u32>,
     pub birthday_days: Option<u16>,
     pub spent: Option<i64>,
+    pub spent_in: Option<Period>,
     pub bought: Option<(u32, BTreeSet<ItemId>)>,
 }
 
@@ -146,6 +158,7 @@ pub(crate) struct Act {
     pub phase: PricingPhase,
     pub needs: Vec<Needed>,
     pub what: What,
+    pub matching: Matching,
 }
 
 #[derive(Clone, Debug)]
@@ -178,8 +191,17 @@ pub(crate) enum What {
         points: i64,
         every: Every,
     },
-    PointsTimes(u32),
-    NextCoupon(String),
+    /// Without goods, it multiplies all points.
+    PointsTimes {
+        factor: u32,
+        select: Option<Select>,
+    },
+    NextCoupon {
+        code: String,
+        select: Select,
+        per: Option<i64>,
+        valid_days: Option<u32>,
+    },
 }
 
 /// What points are given for: an amount in minor units, or units.
@@ -233,16 +255,27 @@ impl Glance {
             _ => None,
         };
         let needs = promotion.acts.iter().map(|act| &act.needs);
+        let matched = promotion
+            .acts
+            .iter()
+            .any(|act| act.matching != Matching::Any);
+        let stepped = |act: &Act| match &act.what {
+            What::Unit { steps, .. } => steps.iter().any(|(units, _)| *units > 1),
+            _ => false,
+        };
         Glance {
+            matched,
+            stepped: promotion.acts.iter().any(stepped),
             conditional: !unconditional,
             exclusive: promotion.exclusive.is_some(),
             needy: needs
                 .chain([&promotion.needs])
                 .any(|needs| !needs.is_empty()),
             capped: promotion.cap.is_some(),
-            takes_all_met: only.is_some_and(Select::is_plain),
-            by_price: (promotion.acts.iter())
-                .any(|act| goods(&act.what).any(Select::is_by_price) || is_of_all(&act.what)),
+            takes_all_met: !matched && only.is_some_and(Select::is_plain),
+            by_price: matched
+                || (promotion.acts.iter())
+                    .any(|act| goods(&act.what).any(Select::is_by_price) || is_of_all(&act.what)),
             one_act: promotion.acts.len() == 1,
             dominated: false,
             dominates: place,
@@ -314,6 +347,43 @@ impl CompiledBook {
         self.coupons.get(code).is_some_and(|counted| *counted)
     }
 
+    /// Whether this coupon is valid only with a serial number that a register printed.
+    pub fn prints_coupon(&self, code: &str) -> bool {
+        self.printed.contains(code)
+    }
+
+    /// How many coupons it takes to give a promotion so many times; `None` if all of them count.
+    pub fn coupons_needed(&self, promotion: &PromotionId, times: u32) -> Option<u32> {
+        let promotion = self.named(promotion)?;
+        let counted = |act: &Act| matches!(act.what, What::Unit { .. } | What::Set { .. });
+        let each = promotion.limits.basket?;
+        promotion
+            .acts
+            .iter()
+            .all(counted)
+            .then(|| times.div_ceil(each))
+    }
+
+    /// Who repays a promotion's discount to the store.
+    pub fn funded_by(&self, promotion: &PromotionId) -> Option<&str> {
+        self.named(promotion)?.funded_by.as_deref()
+    }
+
+    /// The gifts that a register adds by itself.
+    pub fn gifts(&self) -> &[(PromotionId, ItemId)] {
+        &self.gifts
+    }
+
+    /// Whether a promotion depends on what a customer bought before.
+    pub fn looks_at_history(&self) -> bool {
+        self.looks_at_history
+    }
+
+    /// Whether a promotion depends on [`crate::Shopper::months`].
+    pub fn looks_at_months(&self) -> bool {
+        self.looks_at_months
+    }
+
     /// The coupon that a promotion asks for.
     pub fn coupon_of(&self, promotion: &PromotionId) -> Option<&str> {
         self.named(promotion)?.coupon.as_deref()
@@ -353,6 +423,7 @@ impl CompiledBook {
         let changes = |schedule: &Schedule| schedule.holds(then) != schedule.holds(now);
         then != now
             && (self.looks_at_birthdays
+                || self.looks_at_months
                 || self.schedules.len() > SCHEDULES_MAX
                 || self.schedules.iter().any(changes))
     }

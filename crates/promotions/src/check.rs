@@ -3,7 +3,9 @@
 //!
 //! All findings are warnings: they do not stop a file from being imported.
 
+mod names;
 mod shadow;
+mod slips;
 mod together;
 
 use std::fmt;
@@ -14,7 +16,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::solver::{Reward, percent_of};
 use crate::{FileAmount, FileReward, Gives, Promotion, PromotionFile, PromotionId, Selector};
+pub use names::UnknownNames;
 use shadow::Rivals;
+pub use slips::slips;
 
 /// The facts about an item that the checks need.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,6 +71,19 @@ pub enum FindingKind {
     Shadowed,
     /// It gives goods away, or nearly, or for less than the store pays for them.
     LossMaking,
+    /// It is probably not what its author meant.
+    Doubtful,
+}
+
+impl Finding {
+    fn of(promotion: &Promotion, kind: FindingKind, message: String) -> Finding {
+        Finding {
+            line: promotion.line,
+            promotion: promotion.id.clone(),
+            kind,
+            message,
+        }
+    }
 }
 
 impl fmt::Display for Finding {
@@ -85,17 +102,15 @@ const GIVEN_AWAY: u32 = 90;
 /// Checks the promotions of a file, in its order. `items` are what the store sells; without them, some checks
 /// are skipped.
 pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> Vec<Finding> {
-    let mut findings = Vec::new();
+    let mut findings = slips(file, currency);
+    if !items.is_empty() {
+        let mut names = UnknownNames::of(file);
+        items.iter().for_each(|item| names.cross_off(item));
+        findings.extend(names.findings());
+    }
     let rivals = Rivals::of(file, currency);
     for promotion in &file.promotions {
-        let mut found = |kind, message: String| {
-            findings.push(Finding {
-                line: promotion.line,
-                promotion: promotion.id.clone(),
-                kind,
-                message,
-            });
-        };
+        let mut found = |kind, message| findings.push(Finding::of(promotion, kind, message));
         for give in &promotion.gives {
             if !items.is_empty() {
                 check_goods(&give.what, currency, items, &mut found);
@@ -148,6 +163,8 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
             found(FindingKind::Shadowed, message);
         }
     }
+    findings.sort_by_key(|finding| finding.line);
+    findings.dedup();
     findings
 }
 
@@ -159,12 +176,6 @@ fn check_goods(
     found: &mut impl FnMut(FindingKind, String),
 ) {
     for selector in selectors(gives) {
-        for item in &selector.items {
-            if !items.iter().any(|known| known.item == *item) {
-                let message = format!("the item '{item}' is not in the catalog");
-                found(FindingKind::Impossible, message);
-            }
-        }
         if prices(selector, items).is_empty() && !selector.everything {
             let message = "nothing in the catalog is what it is for".to_owned();
             found(FindingKind::Impossible, message);
@@ -266,11 +277,11 @@ fn selectors(gives: &Gives) -> Vec<&Selector> {
         | Gives::OfEvery { selector, .. }
         | Gives::Different { selector, .. }
         | Gives::Total { selector, .. }
-        | Gives::PointsPer { selector, .. } => vec![selector],
+        | Gives::PointsPer { selector, .. }
+        | Gives::PointsTimes { selector, .. }
+        | Gives::NextCoupon { selector, .. } => vec![selector],
         Gives::Set { parts, .. } => parts.iter().map(|part| &part.selector).collect(),
-        Gives::Prices(_) | Gives::Points(_) | Gives::PointsTimes(_) | Gives::NextCoupon { .. } => {
-            Vec::new()
-        }
+        Gives::Prices(_) | Gives::Points(_) => Vec::new(),
     }
 }
 
@@ -287,6 +298,17 @@ fn taken<'i>(
     items: &'i [CheckItem],
 ) -> impl Iterator<Item = &'i CheckItem> + use<'i> {
     items.iter().filter(|item| takes(selector, item))
+}
+
+/// Whether a name, as a file writes it, means this department.
+fn is_department(name: &DepartmentId, id: &DepartmentId) -> bool {
+    // Most names are ruled out by their first letter.
+    let initial = |id: &DepartmentId| {
+        id.0.chars()
+            .find(|c| c.is_alphanumeric())
+            .and_then(|c| c.to_lowercase().next())
+    };
+    name == id || initial(name) == initial(id) && DepartmentId::from_name(&name.0) == *id
 }
 
 /// Whether a selector takes an item at its regular price.
@@ -307,7 +329,10 @@ fn takes(selector: &Selector, item: &CheckItem) -> bool {
         ),
         (
             selector.departments.is_empty(),
-            selector.departments.contains(&item.department),
+            selector
+                .departments
+                .iter()
+                .any(|name| is_department(name, &item.department)),
         ),
         (
             selector.brands.is_empty(),

@@ -44,7 +44,9 @@ pub(crate) fn barrier(
     // Checked one after the other, because most promotions have none of these conditions.
     if !promotion.schedule.holds(at) {
         Some(Barrier::NotNow)
-    } else if !is_for(&promotion.who, customer, at) {
+    } else if !is_for(&promotion.who, customer, at)
+        || promotion.allowance.is_some() && customer.id.is_none()
+    {
         Some(Barrier::NotForCustomer)
     } else if !holds_at(&promotion.place, basket) {
         Some(Barrier::NotHere)
@@ -54,7 +56,9 @@ pub(crate) fn barrier(
         Some(Barrier::CouponShort(short))
     } else if tender.is_some_and(|tender| !basket.tenders.contains(tender)) {
         Some(Barrier::OtherTender)
-    } else if times_max(promotion, basket, customer) == Some(0) {
+    } else if times_max(promotion, basket, customer) == Some(0)
+        || promotion.allowance_left(customer, at) == 0
+    {
         Some(Barrier::LimitReached)
     } else {
         None
@@ -108,7 +112,9 @@ fn is_for(who: &Customers, customer: &Shopper, at: Instant) -> bool {
             before.is_some_and(|before| (before + 1).is_multiple_of(u64::from(every)))
         })
         && (who.birthday_days).is_none_or(|days| is_birthday(customer, days, at))
-        && who.spent.is_none_or(|spent| customer.spent_minor >= spent)
+        && who
+            .spent
+            .is_none_or(|spent| customer.spent_in(who.spent_in, at) >= spent)
         && bought
 }
 
@@ -117,8 +123,7 @@ fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
     let Some((month, day)) = customer.birthday else {
         return false;
     };
-    let seconds = (at.unix_ms / 1_000).cast_signed() + i64::from(at.offset_minutes) * 60;
-    let today = crate::Day::since_epoch(seconds.div_euclid(24 * 60 * 60));
+    let today = at.day();
     let (year, _, _) = today.date();
     let near = (year - 1..=year + 1).filter_map(|year| {
         let year = u16::try_from(year).ok()?;
@@ -136,6 +141,11 @@ fn holds_at(place: &Where, basket: &Basket) -> bool {
         wanted.is_empty() || has.as_ref().is_some_and(|has| wanted.contains(has))
     };
     named(&place.stores, &at.store)
+        && at
+            .store
+            .as_ref()
+            .is_none_or(|store| !place.except_stores.contains(store))
+        && place.except_store_groups.is_disjoint(&at.store_groups)
         && (place.store_groups.is_empty() || !place.store_groups.is_disjoint(&at.store_groups))
         && named(&place.channels, &at.channel)
         && (place.lanes.is_empty() || at.lane.is_some_and(|lane| place.lanes.contains(&lane)))
@@ -156,7 +166,7 @@ fn short_of_any(need: &Needed, state: &State<'_>) -> Option<Short> {
     Some(nearest)
 }
 
-fn short_of(need: &Needed, state: &State<'_>) -> Option<Short> {
+pub(crate) fn short_of(need: &Needed, state: &State<'_>) -> Option<Short> {
     let select = &need.select;
     let (there, wanted, short): (i64, i64, fn(i64) -> Short) = match need.amount {
         Amount::Units(units) => (state.units(select), i64::from(units), Short::Units),

@@ -13,17 +13,18 @@ use std::collections::BTreeMap;
 
 use money::Money;
 
-use crate::book::{Among, Compiled, CompiledBook, Every, Phases, What};
+use crate::book::{Among, Compiled, CompiledBook, Phases, What, goods};
 use crate::conditions::{barrier, short, times_max};
 use crate::manual_discounts::{self, RefusedByHand};
 use crate::mixed_groups::{self, GroupChoice};
-use crate::pool::{self, Entrant};
+use crate::pool::{self, Entrant, Variant};
+use crate::rewards::rewards;
 use crate::solver::{Search, WORK_MAX};
 use crate::state::{Cell, Class, State};
 use crate::totals;
 use crate::{
-    AppliedPromotion, Basket, Choose, Exclusive, GivenTo, Instant, NextCoupon, Of, Points,
-    PricedUnits, Pricing, PricingPhase, PromotionId, Shopper, TaxBasis, Within,
+    AppliedPromotion, Basket, Choose, Exclusive, GivenTo, Instant, NextCoupon, Points, PricedUnits,
+    Pricing, PricingPhase, PromotionId, Shopper, Within,
 };
 
 /// Phases that are decided together, in their order.
@@ -92,7 +93,7 @@ fn counted(
     state.search = search;
     let met = book.met_by_any(state.met(), Among::Rivals);
     let candidates = unhindered(book, met, (basket, customer, at));
-    let outcome = priced_from(state, book, (basket, customer), &candidates);
+    let outcome = priced_from(state, book, (basket, customer, at), &candidates);
     let work = outcome.state.work.spent();
     (outcome.pricing(), work)
 }
@@ -144,14 +145,13 @@ pub(crate) struct Outcome<'b> {
 /// Prices a basket with some promotions of the book, whether others dominate them or not.
 pub(crate) fn priced<'b>(
     book: &'b CompiledBook,
-    basket: &'b Basket,
-    customer: &Shopper,
+    (basket, customer, at): (&'b Basket, &Shopper, Instant),
     candidates: &[usize],
 ) -> Outcome<'b> {
     priced_from(
         State::new(book, basket, Among::All),
         book,
-        (basket, customer),
+        (basket, customer, at),
         candidates,
     )
 }
@@ -159,7 +159,7 @@ pub(crate) fn priced<'b>(
 fn priced_from<'b>(
     start: State<'b>,
     book: &'b CompiledBook,
-    (basket, customer): (&'b Basket, &Shopper),
+    (basket, customer, at): (&'b Basket, &Shopper, Instant),
     candidates: &[usize],
 ) -> Outcome<'b> {
     // All attempts share one budget.
@@ -167,7 +167,7 @@ fn priced_from<'b>(
     let mut pass = |mut state: State<'b>, candidates: &[usize], choice: &GroupChoice| {
         state.work = work;
         for stage in STAGES {
-            run_stage(book, &mut state, basket, customer, candidates, stage);
+            run_stage(book, &mut state, (basket, customer, at), candidates, stage);
             if stage == [PricingPhase::Base] {
                 state.cells.iter_mut().for_each(|cell| cell.list = cell.now);
                 choice.begin(book, &mut state);
@@ -215,7 +215,7 @@ fn priced_from<'b>(
     state.begin();
     let refused = manual_discounts::take_off(book, &mut state, basket);
     let given = (winner.as_ref()).map_or(together.as_slice(), std::slice::from_ref);
-    let (points, next_coupons) = points(book, &state, basket, customer, given);
+    let (points, next_coupons) = rewards(book, &state, basket, customer, given);
     Outcome {
         state,
         book,
@@ -230,8 +230,7 @@ fn priced_from<'b>(
 fn run_stage(
     book: &CompiledBook,
     state: &mut State<'_>,
-    basket: &Basket,
-    customer: &Shopper,
+    (basket, customer, at): (&Basket, &Shopper, Instant),
     candidates: &[usize],
     stage: &[PricingPhase],
 ) {
@@ -246,10 +245,16 @@ fn run_stage(
     for &promotion in candidates.iter().filter(giving) {
         let glance = book.glance(promotion);
         let compiled = book.promotion(promotion);
-        let (times_max, coupons) = match glance.conditional {
-            true => times(compiled, basket, customer),
-            false => (None, 1),
+        let ((times_max, coupons), allowance) = match glance.conditional {
+            true => (
+                times(compiled, state, basket, customer),
+                compiled.allowance_left(customer, at),
+            ),
+            false => ((None, 1), i64::MAX),
         };
+        if times_max == Some(0) {
+            continue;
+        }
         let acts = compiled.acts.iter();
         for act in acts.filter(|act| stage.contains(&act.phase)) {
             let of_kind = match act.what {
@@ -264,6 +269,8 @@ fn run_stage(
                 act,
                 times_max,
                 coupons,
+                allowance,
+                variant: Variant::Whole,
             });
         }
     }
@@ -284,7 +291,12 @@ fn run_stage(
     }
 }
 
-fn times(compiled: &Compiled, basket: &Basket, customer: &Shopper) -> (Option<u32>, i64) {
+fn times(
+    compiled: &Compiled,
+    state: &State<'_>,
+    basket: &Basket,
+    customer: &Shopper,
+) -> (Option<u32>, i64) {
     let handed = compiled
         .coupon
         .as_ref()
@@ -294,7 +306,16 @@ fn times(compiled: &Compiled, basket: &Basket, customer: &Shopper) -> (Option<u3
         (Some(count), Some(_)) => i64::from(count),
         _ => 1,
     };
-    (times_max(compiled, basket, customer), coupons)
+    let cards = compiled
+        .stamps(state, customer)
+        .map(|(stamps, full)| u32::try_from(stamps.max(0) / full).unwrap_or(u32::MAX));
+    (
+        times_max(compiled, basket, customer)
+            .into_iter()
+            .chain(cards)
+            .min(),
+        coupons,
+    )
 }
 
 /// Gives the per-unit promotions of a layer: the first is the shared pool, the others are groups that combine.
@@ -364,7 +385,21 @@ fn run_group(
 
 fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entrant<'_>>) {
     keep_met(state, &mut entrants);
+    if entrants.iter().any(|entrant| entrant.glance.matched) {
+        entrants = entrants
+            .into_iter()
+            .flat_map(|entrant| entrant.variants(state))
+            .collect();
+    }
+    // Offers on full-priced goods get what the others leave.
+    let waits = |entrant: &mut Entrant<'_>| {
+        entrant.glance.by_price && goods(&entrant.act.what).any(|select| select.full_price)
+    };
+    let full_price: Vec<Entrant<'_>> = entrants.extract_if(.., waits).collect();
     pool::run(book, state, &entrants);
+    if !full_price.is_empty() {
+        pool::run(book, state, &full_price);
+    }
 }
 
 /// A competing group that gives several promotions together, of which one is limited: which units get
@@ -436,76 +471,6 @@ fn keep_met(state: &State<'_>, entrants: &mut Vec<Entrant<'_>>) {
                 .is_none();
         met && entrant.cap_left(state) != Some(0)
     });
-}
-
-/// Points and coupons for next time, based on what is paid.
-fn points(
-    book: &CompiledBook,
-    state: &State<'_>,
-    basket: &Basket,
-    customer: &Shopper,
-    candidates: &[usize],
-) -> (Vec<Points>, Vec<NextCoupon>) {
-    let mut points: BTreeMap<usize, i64> = BTreeMap::new();
-    let mut often: BTreeMap<usize, i64> = BTreeMap::new();
-    let mut factors: Vec<(usize, i64)> = Vec::new();
-    let mut coupons = Vec::new();
-    let phases = Phases::of([PricingPhase::Points].into_iter());
-    let giving = |index: &&usize| book.glance(**index).gives_in(phases);
-    for &index in candidates.iter().filter(giving) {
-        let compiled = book.promotion(index);
-        if short(&compiled.needs, state).is_some() {
-            continue;
-        }
-        let acts = compiled
-            .acts
-            .iter()
-            .filter(|act| act.phase == PricingPhase::Points);
-        for act in acts.filter(|act| short(&act.needs, state).is_none()) {
-            let (times_max, _) = times(compiled, basket, customer);
-            let most = times_max.map_or(i64::MAX, i64::from);
-            match &act.what {
-                What::Points(fixed) => *points.entry(index).or_default() += fixed,
-                What::PointsPer {
-                    select,
-                    points: each,
-                    every,
-                } => {
-                    let times = match every {
-                        Every::Spend(spend) => {
-                            state.spend(select, Of::Running, TaxBasis::AsPriced) / spend
-                        }
-                        Every::Units(units) => state.units(select) / units,
-                    };
-                    let times = times.min(most);
-                    *points.entry(index).or_default() += times * each;
-                    // What is given otherwise besides is given once at least.
-                    let known = often.entry(index).or_insert(1);
-                    *known = times.max(*known);
-                }
-                What::PointsTimes(factor) => factors.push((index, i64::from(*factor))),
-                What::NextCoupon(code) => coupons.push(NextCoupon {
-                    promotion: compiled.id.clone(),
-                    code: code.clone(),
-                    count: 1,
-                }),
-                _ => {}
-            }
-        }
-    }
-    // Factors multiply what was earned, not each other's part.
-    let earned: i64 = points.values().sum();
-    for (index, factor) in factors {
-        *points.entry(index).or_default() += earned.saturating_mul(factor - 1);
-    }
-    let named = points.into_iter().filter(|(_, points)| *points > 0);
-    let named = named.map(|(index, points)| Points {
-        promotion: book.promotion(index).id.clone(),
-        name: book.promotion(index).name.clone(),
-        points,
-        times: u32::try_from(often.get(&index).copied().unwrap_or(1)).unwrap_or(u32::MAX),
-    });
-    (named.collect(), coupons)
 }
 
 impl Outcome<'_> {

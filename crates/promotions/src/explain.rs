@@ -79,7 +79,7 @@ pub fn hints(
     let met = book.met_by_any(state.met().chain(&needing), Among::All);
     for index in unhindered(book, met, (basket, customer, at)) {
         let compiled = book.promotion(index);
-        let wanting = wanting(book, index, &state).filter(|_| !given(&compiled.id));
+        let wanting = wanting(book, index, &state, customer).filter(|_| !given(&compiled.id));
         let (rank, lacks) = match wanting {
             Some(Short::Units(units)) if units <= HINT_UNITS_MAX => {
                 ((units, 0), Lacks::Units { units })
@@ -292,7 +292,7 @@ pub fn explain(book: &CompiledBook, basket: &Basket, customer: &Shopper, at: Ins
         .filter(|(index, barrier)| barrier.is_none() && !book.glance(**index).dominated)
         .map(|(index, _)| *index)
         .collect();
-    let outcome = priced(book, basket, customer, &candidates);
+    let outcome = priced(book, (basket, customer, at), &candidates);
     let asker = Asker {
         book,
         basket,
@@ -340,7 +340,7 @@ pub fn refused_by_hand(
     }
     let met = book.met_by_any(State::new(book, basket, Among::Rivals).met(), Among::Rivals);
     let candidates = unhindered(book, met, (basket, customer, at));
-    priced(book, basket, customer, &candidates).refused
+    priced(book, (basket, customer, at), &candidates).refused
 }
 
 struct Asker<'a> {
@@ -400,7 +400,7 @@ impl Asker<'_> {
             let by = self.book.promotion(by).id.clone();
             return Explanation::Blocked { by };
         }
-        if let Some(short) = wanting(self.book, index, &outcome.state) {
+        if let Some(short) = wanting(self.book, index, &outcome.state, self.customer) {
             return self.short_words(short);
         }
         *tries += 1;
@@ -424,7 +424,7 @@ impl Asker<'_> {
 
     /// Compares what it would give alone with what its lines got.
     fn beaten(&self, index: usize) -> Explanation {
-        let alone = priced(self.book, self.basket, self.customer, &[index]);
+        let alone = priced(self.book, (self.basket, self.customer, self.at), &[index]);
         let lines = alone.by_promotion().remove(&index).unwrap_or_default();
         let worth: i64 = lines.values().sum();
         if worth == 0 {
@@ -480,7 +480,7 @@ impl Asker<'_> {
         if let Err(place) = instead.binary_search(&index) {
             instead.insert(place, index);
         }
-        let instead = priced(self.book, self.basket, self.customer, &instead);
+        let instead = priced(self.book, (self.basket, self.customer, self.at), &instead);
         let off = |lines: &BTreeMap<usize, BTreeMap<u32, i64>>| -> i64 {
             let of_book = lines.range(..self.book.len());
             of_book.flat_map(|(_, lines)| lines.values()).sum()
@@ -498,7 +498,12 @@ impl Asker<'_> {
 }
 
 /// What is missing of a requirement, of the first step, or of the units of a set.
-fn wanting(book: &CompiledBook, index: usize, state: &State<'_>) -> Option<Short> {
+fn wanting(
+    book: &CompiledBook,
+    index: usize,
+    state: &State<'_>,
+    customer: &Shopper,
+) -> Option<Short> {
     let compiled = book.promotion(index);
     let of_needs = short(&compiled.needs, state);
     let of_acts = || {
@@ -507,7 +512,12 @@ fn wanting(book: &CompiledBook, index: usize, state: &State<'_>) -> Option<Short
             .iter()
             .find_map(|act| short(&act.needs, state).or_else(|| short_of_act(&act.what, state)))
     };
-    of_needs.or_else(of_acts)
+    let stamps = compiled
+        .stamps(state, customer)
+        .filter(|(stamps, full)| stamps < full);
+    of_needs
+        .or(stamps.map(|(stamps, full)| Short::Units(full - stamps)))
+        .or_else(of_acts)
 }
 
 fn short_of_act(what: &What, state: &State<'_>) -> Option<Short> {

@@ -8,6 +8,7 @@
 mod conditions;
 mod gives;
 mod goods;
+mod matching;
 mod promotion;
 mod reader;
 
@@ -55,8 +56,18 @@ impl PromotionFile {
                     true => "the file is not JSON at this place",
                     false => "the file is not TOML at this place",
                 };
+                let mut quoted = None;
                 for (at, message) in problems {
-                    reader.problem(at, message, hint);
+                    let line = reader.line(at);
+                    if !reader.has_typographic_quotes(line) {
+                        reader.problem(at, message, hint);
+                    } else if quoted.replace(line) != Some(line) {
+                        reader.problem(
+                            at,
+                            "this line has typographic quotes",
+                            "replace them with straight quotes (\")",
+                        );
+                    }
                 }
                 PromotionFile::default()
             }

@@ -18,12 +18,14 @@ mod evaluate;
 mod explain;
 mod file;
 mod limits;
+mod loyalty;
 mod manual_discounts;
 mod mixed_groups;
 mod model;
 mod pool;
 mod purchases;
 mod refund;
+mod rewards;
 mod solver;
 mod state;
 mod time;
@@ -36,7 +38,7 @@ pub use basket::{
     Points, PricedUnits, Pricing, PromotionId, Shopper,
 };
 pub use book::CompiledBook;
-pub use check::{CheckItem, Finding, FindingKind, check};
+pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check, slips};
 pub use evaluate::{
     EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_counted, evaluate_greedily,
 };
@@ -45,11 +47,12 @@ pub use explain::{
 };
 pub use file::{JSON_SCHEMA, PromotionFileProblem};
 pub use limits::{GivenBefore, limited, used_up};
+pub use loyalty::{MonthlyTotals, Period, TrackedPromotions, month_of, tracked};
 pub use manual_discounts::RefusedByHand;
 pub use model::{
     Across, Audience, Choose, Every, Exclusive, FileAmount, FileReward, Give, Gives, Group,
-    Measure, Of, Over, PricingPhase, Promotion, PromotionFile, PromotionLimits, Requirement,
-    Rewarded, Selector, SetPart, Spread, TaxBasis, Where, Within,
+    MANUFACTURER, Matching, Measure, Of, Over, PricingPhase, Promotion, PromotionFile,
+    PromotionLimits, Requirement, Rewarded, Selector, SetPart, Spread, TaxBasis, Where, Within,
 };
 pub use refund::{ReturnPolicy, reprice};
 pub use time::{DailyHours, Day, Validity, WallTime, Weekday, Window};

@@ -43,7 +43,12 @@ impl PromotionLimits {
 
     /// Whether it matters how often it was given in other baskets.
     pub fn beyond_basket(&self) -> bool {
-        self.by_right() || self.customer.is_some()
+        self.by_right() || self.customer.is_some() || self.is_tracked()
+    }
+
+    /// Whether it is a stamp card or has an allowance.
+    pub fn is_tracked(&self) -> bool {
+        self.stamp_card.is_some() || self.allowance.is_some()
     }
 }
 

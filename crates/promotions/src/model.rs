@@ -6,7 +6,10 @@ use catalog::{CustomerId, DepartmentId, ItemId, Role, Tier};
 use money::{Quantity, Rate};
 use serde::{Deserialize, Serialize};
 
-use crate::{PromotionId, Validity};
+use crate::{Period, PromotionId, Validity};
+
+/// The value of `funded_by` for a manufacturer's coupon.
+pub const MANUFACTURER: &str = "manufacturer";
 
 /// A promotion file that was read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -53,6 +56,12 @@ pub struct Promotion {
     pub cap: Option<FileAmount>,
     pub spread: Spread,
     pub over: Over,
+    /// Who repays the discount to the store; `None` if the store bears it.
+    pub funded_by: Option<String>,
+    /// Whether its coupon must be one that a register printed.
+    pub printed_only: bool,
+    /// The item that the register adds to a sale that earns it.
+    pub gift: Option<ItemId>,
 }
 
 /// The steps in which a basket is priced, in this order. Tax follows, which is not computed here.
@@ -176,6 +185,10 @@ pub struct PromotionLimits {
     pub store: Option<u32>,
     /// In the whole store on a business day, likewise.
     pub day: Option<u32>,
+    /// Once for every so many pieces that a customer buys, over all visits.
+    pub stamp_card: Option<u32>,
+    /// The most that one customer saves in a period.
+    pub allowance: Option<(FileAmount, Period)>,
 }
 
 /// The customers that a promotion is for. An empty condition matches everyone.
@@ -193,6 +206,8 @@ pub struct Audience {
     pub birthday_days: Option<u16>,
     /// Spent before, at least.
     pub spent: Option<FileAmount>,
+    /// The period that `spent` refers to; all time if left out.
+    pub spent_in: Option<Period>,
     /// Pieces of any of the items bought before, at least.
     pub bought: Option<(u32, BTreeSet<ItemId>)>,
 }
@@ -202,6 +217,8 @@ pub struct Audience {
 pub struct Where {
     pub stores: BTreeSet<String>,
     pub store_groups: BTreeSet<String>,
+    pub except_stores: BTreeSet<String>,
+    pub except_store_groups: BTreeSet<String>,
     pub channels: BTreeSet<String>,
     pub lanes: BTreeSet<u32>,
     pub self_checkout: bool,
@@ -255,8 +272,18 @@ pub enum FileReward {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Give {
     pub what: Gives,
+    pub matching: Matching,
     /// Needed for this alone.
     pub needs: Vec<Requirement>,
+}
+
+/// How the units of one set must relate to each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Matching {
+    Any,
+    SameItem,
+    /// No rewarded unit costs more than a unit that earns the reward.
+    EqualOrLesser,
 }
 
 /// What a promotion gives.
@@ -310,10 +337,17 @@ pub enum Gives {
         points: i64,
         every: Every,
     },
-    /// All other points, times this.
-    PointsTimes(u32),
+    /// All other points, or those earned on some goods, times this.
+    PointsTimes {
+        factor: u32,
+        selector: Selector,
+    },
+    /// One coupon, or one for every `per` spent on the selected goods.
     NextCoupon {
         code: String,
+        selector: Selector,
+        per: Option<FileAmount>,
+        valid_days: Option<u32>,
     },
 }
 

@@ -1,9 +1,13 @@
 //! Promotions that compete for units. Every unit either gets its best single discount or takes part in a set,
 //! so that the total discount is as large as possible.
 //!
-//! A unit is a piece, or a whole weighed line, which takes part in no set. The single discount of a unit never
-//! depends on other units, and is rounded half up per unit. Ties go to the promotion whose id comes first, and
+//! A unit is a piece, or a whole weighed line, which takes part in no set. The single discount of a unit
+//! is rounded half up per unit. Ties go to the promotion whose id comes first, and
 //! to the line with the lower number.
+
+mod plan;
+mod variants;
+mod volume;
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::BTreeMap;
@@ -15,9 +19,14 @@ use money::{Money, Rate, Rounding};
 use crate::apportion::{Share, apportion};
 use crate::book::{Act, Compiled, CompiledBook, Glance, Numbers, What};
 use crate::cheapest::Cheapest;
-use crate::solver::{self, ChosenSet, Discount, Kind, Place, Places, Reward, SetOffer, Shape};
+use crate::solver::{
+    self, ChosenSet, Discount, Kind, Place, Places, Reward, SetOffer, Shape, Work,
+};
 use crate::state::{Cell, State};
 use crate::{Of, Over, Within};
+use plan::Plan;
+pub(crate) use variants::Variant;
+use volume::Pool;
 
 /// An act of a promotion that competes, and how often it may still be given.
 #[derive(Clone, Copy)]
@@ -29,6 +38,9 @@ pub(crate) struct Entrant<'k> {
     pub times_max: Option<u32>,
     /// How often it is given off a total: once for each coupon, where it is limited by coupon.
     pub coupons: i64,
+    /// What is left of the customer's allowance, in minor units.
+    pub allowance: i64,
+    pub variant: Variant,
 }
 
 impl Entrant<'_> {
@@ -43,7 +55,7 @@ impl Entrant<'_> {
             true => 0,
             false => state.taken_by(self.promotion),
         };
-        Some((cap - taken).max(0))
+        Some((cap.min(self.allowance) - taken).max(0))
     }
 
     /// Whether it is given per unit but counted or capped, so that its units must be chosen.
@@ -54,6 +66,7 @@ impl Entrant<'_> {
 }
 
 /// The single discount of one unit of a cell, by promotion.
+#[derive(Clone)]
 enum Alone {
     Nothing,
     One((usize, i64)),
@@ -78,39 +91,62 @@ impl Alone {
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
     let cheapest = Cheapest::split(state, entrants);
     let rewards = entrants.iter().map(|entrant| reward(state, entrant));
-    let asked = Asked {
+    let mut asked = Asked {
         entrants,
         rewards: rewards.collect(),
         cheapest,
     };
-    let (offers, owners) = set_offers(state, &asked);
-    let choices = Choices::of_all(book, state, &asked, &owners);
-    let alone: Vec<Alone> = (0..state.cells.len())
-        .map(|cell| best_alone(book, state, &asked, &choices.of(cell).alone, cell))
-        .collect();
+    let mut work = state.work;
+    let plan = best_plan(book, state, &mut asked, &mut work);
+    state.work = work;
+    state.proven &= plan.proven;
     let mut taken: Vec<Vec<(usize, i64)>> = vec![Vec::new(); state.cells.len()];
     let mut in_sets = vec![0_i64; state.cells.len()];
-    if !offers.is_empty() {
-        let (kinds, members) = kinds(state, &choices, &alone);
-        let chosen = solver::choose(kinds, &offers, state.search, &mut state.work);
-        state.proven &= chosen.proven;
-        let mut units = Members::new(&members, state);
-        let mut caps: BTreeMap<usize, i64> = BTreeMap::new();
-        for set in &chosen.sets {
-            let owner = owners[set.offer];
-            let cells = units.take(set);
-            give_set(
-                state,
-                (&entrants[owner], asked.rewards[owner]),
-                &offers[set.offer],
-                &cells,
-                &mut caps,
-                &mut taken,
-            );
-            cells.iter().for_each(|(cell, _)| in_sets[*cell] += 1);
-        }
+    let mut caps: BTreeMap<usize, i64> = BTreeMap::new();
+    for set in &plan.sets {
+        let giver = (&entrants[set.entrant], asked.rewards[set.entrant]);
+        give_set(state, giver, &set.units, &mut caps, &mut taken);
+        set.units.iter().for_each(|(cell, _)| in_sets[*cell] += 1);
     }
-    settle(state, &alone, &in_sets, taken);
+    settle(state, &plan.alone, &in_sets, taken);
+}
+
+fn best_plan(
+    book: &CompiledBook,
+    state: &State<'_>,
+    asked: &mut Asked<'_>,
+    work: &mut Work,
+) -> Plan {
+    let (mut offers, owners) = set_offers(state, asked);
+    let choices = Choices::of_all(book, state, asked, &owners);
+    let pool = Pool {
+        book,
+        state,
+        choices: &choices,
+        owners: &owners,
+    };
+    let volumes = pool.volumes(asked);
+    // A limited volume discount is an offer, and its step may have changed.
+    if owners.iter().any(|at| asked.entrants[*at].glance.stepped) {
+        offers = set_offers(state, asked).0;
+    }
+    let alone = (0..state.cells.len()).map(|cell| pool.alone(asked, &choices, cell));
+    let mut plan = Plan {
+        alone: alone.collect(),
+        sets: Vec::new(),
+        proven: true,
+    };
+    let before = work.spent();
+    if !offers.is_empty() {
+        let (kinds, members) = kinds(state, &choices, &plan.alone);
+        let chosen = solver::choose(kinds, &offers, state.search, work);
+        plan.proven = chosen.proven;
+        plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
+    }
+    let spent = work.spent() - before;
+    pool.enforce(asked, &mut plan, volumes, (work, spent));
+    plan.share_limits(state, asked);
+    plan
 }
 
 /// Entrants, the reward that each gives one unit alone, and which units are the cheapest of all.
@@ -121,7 +157,7 @@ struct Asked<'a> {
 }
 
 /// What the units of a cell can get.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Choice {
     /// The entrants that give it something alone, in the order of their promotions.
     alone: Vec<usize>,
@@ -270,6 +306,7 @@ fn leave_dominated_out(book: &CompiledBook, asked: &Asked<'_>, alone: &mut Vec<u
     alone.retain(|at| {
         let entrant = &asked.entrants[*at];
         if !entrant.glance.one_act
+            || entrant.glance.stepped
             || !matches!(entrant.act.what, What::Unit { .. })
             || entrant.compiled.of == Some(Of::List)
             || combined_in(book, entrant.compiled).is_some()
@@ -302,7 +339,7 @@ fn reward(state: &State<'_>, entrant: &Entrant<'_>) -> Reward {
 /// Tells the parts of an entrant's act that take a cell.
 fn parts_for(state: &State<'_>, cell: &Cell, entrant: &Entrant<'_>, mut tell: impl FnMut(usize)) {
     match &entrant.act.what {
-        What::Unit { select, .. } if state.takes(select, cell) => tell(0),
+        What::Unit { select, .. } if entrant.takes(state, (select, 0), cell) => tell(0),
         What::Prices(prices) => {
             let item = state.keys(cell).item;
             if item.is_some_and(|item| prices.contains_key(&item)) {
@@ -310,7 +347,7 @@ fn parts_for(state: &State<'_>, cell: &Cell, entrant: &Entrant<'_>, mut tell: im
             }
         }
         What::Set { parts, .. } if state.line(cell).quantity.pieces().is_some() => {
-            let takes = |(_, select): &(usize, &_)| state.takes(select, cell);
+            let takes = |&(part, select): &(usize, &_)| entrant.takes(state, (select, part), cell);
             let parts = parts.iter().enumerate().filter(takes);
             parts.for_each(|(part, _)| tell(part));
         }
@@ -587,7 +624,6 @@ impl<'m> Members<'m> {
 fn give_set(
     state: &mut State<'_>,
     (entrant, reward): (&Entrant<'_>, Reward),
-    offer: &SetOffer,
     units: &[(usize, usize)],
     caps: &mut BTreeMap<usize, i64>,
     taken: &mut [Vec<(usize, i64)>],
@@ -596,20 +632,21 @@ fn give_set(
         .iter()
         .map(|&(cell, part)| (state.cells[cell].now, part))
         .collect();
-    let discount = match (&entrant.act.what, units) {
-        // A limited promotion by the unit: each unit is a set of its own.
-        (What::Unit { .. }, [(cell, _), ..]) => {
-            let cell = &state.cells[*cell];
-            Discount::PerUnit(vec![unit_off(state, (entrant, reward), cell, cell.now)])
-        }
-        _ => offer.discount(&priced),
+    // Whether the search knew of the cap.
+    let mut counted = entrant.glance.one_act && entrant.variant == Variant::Whole;
+    let discount = if let What::Set { offer, .. } = &entrant.act.what {
+        counted &= !matches!(*offer.shape, Shape::Different { .. });
+        offer.discount(&priced)
+    } else {
+        let cell = &state.cells[units[0].0];
+        Discount::PerUnit(vec![unit_off(state, (entrant, reward), cell, cell.now)])
     };
     let whole: i64 = match &discount {
         Discount::PerUnit(offs) => offs.iter().sum(),
         Discount::Whole(off) => *off,
     };
     let mut total = whole;
-    if let Some(cap) = offer.cap {
+    if let Some(cap) = entrant.cap_left(state) {
         let left = caps.entry(entrant.promotion).or_insert(cap);
         total = total.min(*left);
         *left -= total;
@@ -648,9 +685,7 @@ fn give_set(
     if given < whole {
         state.note_capped(entrant.promotion, whole - given);
         // The search counted on more; something else might have given it.
-        // Of different titles, it counts no cap.
-        let counted = !matches!(*offer.shape, Shape::Different { .. });
-        state.proven &= offer.cap.is_some() && entrant.glance.one_act && counted;
+        state.proven &= entrant.glance.capped && counted;
     }
     state.note(entrant.promotion, 1);
 }

@@ -222,7 +222,7 @@ impl<'b> State<'b> {
         select.takes(self.keys(cell), price)
     }
 
-    fn selected<'s>(&'s self, select: &'s Select) -> impl Iterator<Item = &'s Cell> {
+    pub fn selected<'s>(&'s self, select: &'s Select) -> impl Iterator<Item = &'s Cell> {
         self.cells
             .iter()
             .filter(move |cell| self.takes(select, cell))

@@ -18,6 +18,14 @@ const DAYS_AHEAD_MAX: i64 = 800;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Day(i64);
 
+impl Instant {
+    /// The day on the store's calendar.
+    pub fn day(self) -> Day {
+        let seconds = (self.unix_ms / 1_000).cast_signed() + i64::from(self.offset_minutes) * 60;
+        Day(seconds.div_euclid(SECONDS_PER_DAY))
+    }
+}
+
 impl Day {
     /// The day of a date; `None` where the calendar has no such date.
     pub fn new(year: u16, month: u8, day: u8) -> Option<Day> {

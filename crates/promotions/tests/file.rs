@@ -89,12 +89,9 @@ fn what_is_wrong_has_its_line_and_a_hint() {
     let with = |line: &str| format!("{line}\n{rest}");
     check(
         &with("percent_of = 10"),
-        &[
-            "line 3: it gives nothing: write percent_off, amount_off, price, steps, n_for, cheapest, dearest, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times or next_coupon",
-            "line 4: 'percent_of' is not understood here: did you mean percent_off?",
-        ],
+        &["line 4: 'percent_of' is not understood here: did you mean percent_off?"],
     );
-    let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, dearest, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over";
+    let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, dearest, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
     check(
         &with("percent_off = 10\ncolour = \"red\""),
         &[&format!(

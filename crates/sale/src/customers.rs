@@ -71,11 +71,8 @@ pub(crate) fn set(
     ctx: &Context<'_>,
 ) -> Result<Event, Refusal> {
     let found = find(customer, ctx)?;
-    let bought = match ctx.book.asks_bought() {
-        items if items.is_empty() => BTreeMap::new(),
-        items => ctx.queries.bought(&found.id, &items),
-    };
-    let standing = CustomerSnapshot::of(&found, ctx.queries.history(&found.id), bought, ctx.now);
+    let (history, bought) = crate::history::look_up(&found.id, ctx.book, ctx);
+    let standing = CustomerSnapshot::of(&found, history, bought, ctx.now);
     Ok(Event::CustomerSet {
         cart,
         customer: found.id,

@@ -128,6 +128,7 @@ pub(crate) fn decide_here(
 ) -> Decision {
     let events = decided(register, who, command, ctx)?;
     crate::date::check(&events, ctx)?;
+    let events = crate::free_gifts::with_gifts(register, events, ctx);
     Ok(limits::with_limits(register, events, ctx))
 }
 

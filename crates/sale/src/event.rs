@@ -118,6 +118,9 @@ pub struct LineDetail {
     /// Lot, dates and serial number from the code.
     pub marks: Marks,
     pub notes: Vec<String>,
+    /// Whether a promotion added it as a gift.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub free_gift: bool,
     /// The override of the item's tax.
     pub tax_override: Option<OverrideReason>,
     /// Set if the line is a return.
@@ -552,6 +555,9 @@ pub enum Event {
         /// How often each promotion with a customer limit was given to the sale's customer.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         given: BTreeMap<String, u32>,
+        /// The customer's standing, if it has changed since they were set.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        standing: Option<Box<CustomerSnapshot>>,
     },
     /// The open sale may refund money in another way than it was paid.
     RefundOtherwise {

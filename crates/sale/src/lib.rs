@@ -20,8 +20,10 @@ mod drawer;
 mod eligible;
 mod empties;
 mod event;
+mod free_gifts;
 mod gift_cards;
 mod goods;
+mod history;
 mod ids;
 mod kits;
 mod limits;
@@ -32,6 +34,7 @@ mod people;
 mod points;
 mod price;
 mod price_check;
+mod printed_coupons;
 mod receipt;
 mod receipt_code;
 mod refunds;
@@ -72,6 +75,7 @@ pub use event::{
     OverrideReason, Tender,
 };
 pub use gift_cards::{gift_card_key, gift_card_of};
+pub use history::PurchaseHistory;
 pub use ids::{CartId, IdError, LaneId, StoreId};
 pub use limits::{PromotionUses, UsedUp, WhyUsedUp, used_up};
 pub use needs::{Lookups, Need, ReturnedGoods, Undecided};
@@ -83,6 +87,7 @@ pub use price::{
     why,
 };
 pub use price_check::{PriceCheck, price_check};
+pub use printed_coupons::PrintedCoupon;
 pub use promotions::{GivenBefore, Hint, Lacks, PromotionVerdict};
 pub use receipt::{Receipt, ReceiptDetail};
 pub use receipt_code::{ReceiptCode, credit_note_label};
@@ -99,9 +104,7 @@ pub use suspend::{DocumentKind, SavedDocument};
 pub use tally::{CountSum, Sum, Sums, Tally};
 pub use tax::{PartTotal, TaxDetail, TaxRules};
 pub use tender::PayWith;
-pub use terms::{
-    CartDiscount, CustomerSnapshot, HandOff, HandedCoupon, PurchaseHistory, SoldAt, Terms,
-};
+pub use terms::{CartDiscount, CustomerSnapshot, HandOff, HandedCoupon, SoldAt, Terms};
 pub use time::{BusinessDay, LocalTime};
 pub use training::Training;
 pub use unreceipted::{NoReceiptReturn, Returner};

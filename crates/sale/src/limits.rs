@@ -101,7 +101,9 @@ pub(crate) fn with_limits(
     mut events: Vec<Event>,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let limited = ctx.book.is_limited() || ctx.newest.is_limited();
+    let limited = [ctx.book, ctx.newest]
+        .iter()
+        .any(|book| book.is_limited() || book.looks_at_history());
     // A resumed sale may have other promotions than `ctx`; it is checked with its next change.
     let resumed = |event: &Event| matches!(event, Event::Resumed { .. });
     if !limited || events.iter().any(resumed) {
@@ -124,12 +126,13 @@ pub(crate) fn with_limits(
 /// The remaining limits for a sale, if they changed.
 pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Option<Event> {
     let currency = book.currency()?;
-    if !book.is_limited() {
+    let standing = crate::history::refreshed(cart, book, ctx);
+    if !book.is_limited() && standing.is_none() {
         return None;
     }
     let basket = basket_of(cart, currency);
     let limited = limited(book, &basket);
-    if limited.is_empty() {
+    if limited.is_empty() && standing.is_none() {
         return None;
     }
     let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
@@ -148,7 +151,7 @@ pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Opti
             };
             rights.insert(id.0.clone(), left);
         }
-        if limits.customer.is_some() && customer.is_some() {
+        if limits.customer.or(limits.stamp_card).is_some() && customer.is_some() {
             given.insert(id.0.clone(), found.customer);
         }
     }
@@ -166,9 +169,10 @@ pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Opti
     let given_before = &cart.terms.standing.history.given;
     let knows = |(id, times): (&String, &u32)| given_before.get(id).copied().unwrap_or(0) == *times;
     let same = capped(&rights) == capped(&cart.terms.rights) && given.iter().all(knows);
-    (!same).then_some(Event::LimitsKnown {
+    (!same || standing.is_some()).then_some(Event::LimitsKnown {
         cart: cart.id,
         rights,
         given,
+        standing,
     })
 }

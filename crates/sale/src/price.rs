@@ -35,8 +35,8 @@ pub struct LineTotal {
     pub promotions: Vec<PromotionTotal>,
     #[serde(default, skip_serializing_if = "TaxDetail::is_plain")]
     pub tax_detail: TaxDetail,
-    /// The prices of its pieces before added tax and deposit, the most expensive first, if they differ and are
-    /// returned in that order.
+    /// The prices of its pieces before added tax and deposit, if they differ, in the order in which they are
+    /// returned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub units: Vec<PricedUnits>,
 }
@@ -58,6 +58,9 @@ pub struct PromotionTotal {
     /// How often it was given; 0 for part of a set.
     #[serde(default, skip_serializing_if = "is_plain")]
     pub times: u32,
+    /// Who repays it to the store: `manufacturer`, or a supplier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub funded_by: Option<String>,
 }
 
 /// Loyalty points that a promotion gives.
@@ -188,6 +191,8 @@ pub fn shopper_of(cart: &Cart) -> Shopper {
         birthday: standing.birthday,
         spent_minor: standing.history.spent_minor,
         bought: standing.bought.clone(),
+        stamps: standing.history.stamps.clone(),
+        months: standing.history.months.clone(),
         given: given
             .map(|(id, times)| (PromotionId(id.clone()), *times))
             .collect(),
@@ -244,9 +249,9 @@ pub(crate) fn price_with(
         total: zero,
         gifts: gifts(&pricing, book),
         points: pricing.points.into_iter().map(points_total).collect(),
-        next_coupons: pricing.next_coupons.into_iter().map(|c| c.code).collect(),
+        next_coupons: coupon_codes(pricing.next_coupons),
     };
-    let mut discounts = discounts(&mut totals, pricing.applied);
+    let mut discounts = discounts(&mut totals, pricing.applied, book);
     let mut units = units_kept(cart, &pricing.units);
     let sold = live.iter().filter(|l| l.detail.returned.is_none());
     let mut promoted = basket.lines.iter();
@@ -291,22 +296,32 @@ pub(crate) fn price_with(
     totals
 }
 
-/// The price of each unit of a line, if the store uses [`PartReturns::KeepBenefit`].
+fn coupon_codes(coupons: Vec<promotions::NextCoupon>) -> Vec<String> {
+    coupons
+        .into_iter()
+        .flat_map(|coupon| vec![coupon.code; coupon.count as usize])
+        .collect()
+}
+
+/// The prices of each line's units, if they differ, in the order in which they are returned.
 fn units_kept(cart: &Cart, units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
-    match cart.terms.place.part_returns {
-        PartReturns::Prorated => BTreeMap::new(),
-        PartReturns::KeepBenefit => units_that_differ(units),
+    let mut lines = units_that_differ(units);
+    if cart.terms.place.part_returns == PartReturns::Prorated {
+        lines.values_mut().for_each(|units| units.reverse());
     }
+    lines
 }
 
 /// Adds the discounts of promotions to the totals, and returns the part of each line.
 fn discounts(
     totals: &mut Totals,
     all: Vec<AppliedPromotion>,
+    book: &CompiledBook,
 ) -> BTreeMap<u32, Vec<PromotionTotal>> {
     let mut discounts: BTreeMap<u32, Vec<PromotionTotal>> = BTreeMap::new();
     for applied in all {
         let mut whole = PromotionTotal {
+            funded_by: book.funded_by(&applied.promotion).map(str::to_owned),
             promotion: applied.promotion.0,
             name: applied.name,
             amount: applied.amount,

@@ -1,16 +1,15 @@
 //! A receipt: everything about a paid sale, complete without any other data.
 
-use std::collections::BTreeMap;
-
-use catalog::{BookVersion, CustomerId, EmployeeId, ItemId};
+use catalog::{BookVersion, CustomerId, EmployeeId};
 use money::Money;
+use promotions::TrackedPromotions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::terms::is_plain;
 use crate::{
-    BusinessDay, CartId, HandedCoupon, Line, LocalTime, OverrideReason, PostVoid, Refund, Returner,
-    Signature, Tender, Terms, Totals,
+    BusinessDay, CartId, HandedCoupon, Line, LocalTime, OverrideReason, PostVoid, PrintedCoupon,
+    Refund, Signature, Tender, Terms, Totals,
 };
 
 /// A receipt, complete: it can be printed without a catalog.
@@ -40,27 +39,6 @@ pub struct Receipt {
     pub detail: ReceiptDetail,
 }
 
-impl Receipt {
-    /// Pieces bought of each item, minus returns. A weighed line is one piece.
-    pub fn bought(&self) -> BTreeMap<&ItemId, i64> {
-        let mut bought: BTreeMap<&ItemId, i64> = BTreeMap::new();
-        let is_empty = |line: &&Line| {
-            let back = line.unreceipted();
-            back.is_some_and(|back| back.from == Returner::Empties)
-        };
-        let is_goods = |line: &&Line| !is_empty(line) && line.detail.account.is_none();
-        for line in self.lines.iter().filter(is_goods) {
-            let pieces = line.quantity.pieces().unwrap_or(1);
-            let sum = bought.entry(&line.item).or_default();
-            *sum = match line.detail.returned {
-                None => sum.saturating_add(pieces),
-                Some(_) => sum.saturating_sub(pieces),
-            };
-        }
-        bought
-    }
-}
-
 /// Data that few receipts have.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
@@ -76,6 +54,12 @@ pub struct ReceiptDetail {
     /// The coupons that it used up; the customer keeps the others.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub coupons_used: Vec<HandedCoupon>,
+    /// The coupons for next time that it issued.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub coupons_printed: Vec<PrintedCoupon>,
+    /// The stamp cards and allowances that it counts towards.
+    #[serde(skip_serializing_if = "is_plain")]
+    pub tracked: TrackedPromotions,
     /// Refunds to tenders of earlier receipts other than cards, whose tenders say it themselves.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<Refund>,

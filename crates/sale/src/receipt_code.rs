@@ -30,12 +30,15 @@ pub(crate) fn credit_note_of(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -
         _ => None,
     });
     issued.unwrap_or_else(|| {
-        let hash = (ctx.keyed_hash)(&format!("credit note {receipt_id} {}", cart.id.number));
-        let secret = hash
-            .to_be_bytes()
-            .map(|byte| char::from(LETTERS[usize::from(byte % 32)]));
-        format!("{CREDIT_NOTE}{receipt_id}-{}", String::from_iter(secret))
+        let secret = secret(&format!("credit note {receipt_id} {}", cart.id.number), ctx);
+        format!("{CREDIT_NOTE}{receipt_id}-{secret}")
     })
+}
+
+/// Letters that nobody outside this process can predict, different for each subject.
+pub(crate) fn secret(subject: &str, ctx: &Context<'_>) -> String {
+    let bytes = (ctx.keyed_hash)(subject).to_be_bytes();
+    String::from_iter(bytes.map(|byte| char::from(LETTERS[usize::from(byte % 32)])))
 }
 
 /// The number or barcode of a credit note without its secret, as other papers may show it.

@@ -100,6 +100,8 @@ worded! {
         CouponTwice { coupon: String },
         CouponUsed { coupon: String, receipt: String },
         CouponCutOff { coupon: String },
+        CouponNotIssued { coupon: String },
+        CouponGoodsReturned { coupon: String },
         NoSuchOffer { number: u32 },
         DiscountLimit { needs: Role, left: Money },
         DiscountTooLarge,

@@ -3,7 +3,7 @@
 //! A line's amounts are divided over its units by a rule that does not depend on how many come back at once:
 //! price, deposit and tax of the first `n` of `N` units are each `n/N` of the line's, rounded down, and what
 //! they cost after promotions is `n/N` rounded up. So partial returns in any order add up to the line, to the
-//! cent. With [`catalog::PartReturns::KeepBenefit`] the most expensive units are returned first instead, each
+//! cent. Units that cost differently are returned in the order that [`catalog::PartReturns`] sets, each
 //! for its own price. These prices are on the receipt, so that every lane of every store refunds the same.
 //!
 //! The stores of a chain accept each other's returns. Before a refund, head office reserves the goods for the
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use catalog::Permission;
 use money::{Money, Quantity, Rounding, Unit, apportion};
-use promotions::{Pricing, ReturnPolicy};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -63,7 +63,7 @@ impl SoldReceipt {
         self.returned_milli.get(&line).copied().unwrap_or(0)
     }
 
-    /// Whether the units of a line cost differently and are returned most expensive first.
+    /// Whether the units of a line cost differently and are returned in a fixed order.
     fn units_differ(&self, line: u32) -> bool {
         let mut totals = self.receipt.totals.lines.iter();
         totals.any(|total| total.line == line && !total.units.is_empty())
@@ -205,10 +205,7 @@ fn return_line(
         .find(|l| l.line == asked.line);
     let total = total.ok_or(Refusal::NoSuchLine { line: asked.line })?;
     let part = (before, before + quantity.milli());
-    let cost = match sold.units_differ(asked.line) {
-        true => dearest_given_back(total, number, part, whole),
-        false => given_back(total, number, part, whole),
-    };
+    let cost = refund_of(total, number, part, whole);
     let of = ReturnOf {
         receipt: id.to_owned(),
         line: asked.line,
@@ -256,8 +253,8 @@ fn quantity_text(milli: i64, unit: Unit) -> String {
     quantity(milli, unit).to_string()
 }
 
-/// Refuses goods if another lane has returned some of them since they were added to this cart, or if more
-/// expensive ones were removed from it: their refund was computed without that.
+/// Refuses goods if another lane has returned some of them since they were added to this cart, or if
+/// earlier ones were removed from it: their refund was computed without that.
 pub(crate) fn still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let mut seen: Vec<(&str, u32)> = Vec::new();
     if planted::is("goods-taken-back-twice") {
@@ -351,6 +348,15 @@ fn in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
 }
 
 /// The refund for the units of a line after `from` up to `to` of `whole`, in thousandths; negative amounts.
+pub(crate) fn refund_of(total: &LineTotal, line: u32, part: (i64, i64), whole: i64) -> LineTotal {
+    if total.units.is_empty() {
+        given_back(total, line, part, whole)
+    } else {
+        units_given_back(total, line, part, whole)
+    }
+}
+
+/// The same for a line whose units all cost the same.
 pub(crate) fn given_back(
     total: &LineTotal,
     line: u32,
@@ -368,27 +374,19 @@ pub(crate) fn given_back(
     })
 }
 
-/// The same for a line whose units cost differently and are returned most expensive first: each for its own
+/// The same for a line whose units cost differently and are returned in a fixed order: each for its own
 /// price, with tax in proportion.
-fn dearest_given_back(
-    total: &LineTotal,
-    line: u32,
-    (from, to): (i64, i64),
-    whole: i64,
-) -> LineTotal {
-    let pricing = Pricing {
-        units: total.units.clone(),
-        ..Pricing::none(total.extended.currency())
-    };
+fn units_given_back(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: i64) -> LineTotal {
     let net = |milli: i64| {
-        let pieces = u32::try_from(milli / 1000).ok();
-        let refund = |pieces| pricing.refund(total.line, 0, pieces, ReturnPolicy::KeepBenefit);
-        pieces.and_then(refund).unwrap_or(total.net())
+        let (mut left, mut sum) = (milli / 1000, Money::zero(total.extended.currency()));
+        for units in &total.units {
+            let taken = left.min(i64::from(units.count));
+            sum += units.paid.times(taken);
+            left -= taken;
+        }
+        sum
     };
-    let taxable = |milli| match total.tax_detail.deposit_taxed {
-        true => net(milli) + total.deposit.ratio(milli, whole, Rounding::Down),
-        false => net(milli),
-    };
+    let taxable = |milli| -without_tax(total, line, (0, milli), whole, &net).tax_base();
     let back = without_tax(total, line, (from, to), whole, &net);
     let all = taxable(whole).minor().max(1);
     with_tax_of(back, total, &|amount| {

@@ -45,13 +45,25 @@ pub(crate) fn scan(
         return Err(Refusal::CartFull { lines });
     }
     let code = code.trim();
-    let mut found = match find(code, ctx)? {
+    let found = match find(code, ctx)? {
         Found::Item(found) => *found,
         Found::Coupon(handed) if given.is_nothing() => return take(register, handed, ctx),
         Found::Coupon(_) => {
             return Err(Refusal::quantity(Reason::CouponsOneByOne));
         }
     };
+    add(register, found, code, given, ctx)
+}
+
+/// Adds an item, and whatever is sold along with it.
+pub(crate) fn add(
+    register: &Register,
+    mut found: FoundItem,
+    code: &str,
+    given: &ScanDetails<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
     let cart = register.cart.as_ref();
     let along = goods::linked(&found.item, ctx)?;
     goods::lot(&mut found, code, given.lot)?;

@@ -27,6 +27,9 @@ pub struct TaxRules {
     /// Whether exempt customers are also spared included tax.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub exempt_from_included: bool,
+    /// Whether a manufacturer's coupon lowers the amount that tax is added to.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub manufacturer_coupons_reduce_tax: bool,
 }
 
 impl TaxRules {
@@ -34,6 +37,7 @@ impl TaxRules {
         TaxRules {
             rounding: settings.tax_rounding,
             deposits_taxed: settings.deposits_taxed,
+            manufacturer_coupons_reduce_tax: settings.manufacturer_coupons_reduce_tax,
             exempt_from_included: settings.exempt_from_included,
         }
     }
@@ -60,6 +64,9 @@ pub struct TaxDetail {
     /// Whether the deposit was taxed, too.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposit_taxed: bool,
+    /// Whether the part that a manufacturer pays was taxed, too.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub coupons_taxed: bool,
     /// The tax of each authority, if there are several, in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<PartTotal>,
@@ -85,11 +92,30 @@ impl LineTotal {
         }
     }
 
-    fn tax_base(&self) -> Money {
+    pub(crate) fn tax_base(&self) -> Money {
         match self.tax_detail.deposit_taxed {
-            true => self.net() + self.deposit,
-            false => self.net(),
+            true => self.taxed_price() + self.deposit,
+            false => self.taxed_price(),
         }
+    }
+
+    /// The price of the goods as the tax authority sees it.
+    fn taxed_price(&self) -> Money {
+        if self.tax_detail.coupons_taxed {
+            self.net() + self.paid_by_manufacturers()
+        } else {
+            self.net()
+        }
+    }
+
+    fn paid_by_manufacturers(&self) -> Money {
+        let funded = self
+            .promotions
+            .iter()
+            .filter(|off| off.funded_by.as_deref() == Some(promotions::MANUFACTURER));
+        funded.fold(Money::zero(self.extended.currency()), |sum, off| {
+            sum + off.amount
+        })
     }
 
     /// The tax that is added to the price of the line.
@@ -130,6 +156,9 @@ pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTim
             .iter()
             .find(|(of, _)| *of == line.number);
         total.tax_detail.food_stamps = covered.map(|(_, paid)| *paid);
+        total.tax_detail.coupons_taxed = !line.tax.included
+            && !rules.manufacturer_coupons_reduce_tax
+            && !total.paid_by_manufacturers().is_zero();
         if line.tax.included || !certified {
             add_shares(&mut shares, (place, line), total, &day);
         }
@@ -196,7 +225,7 @@ fn add_shares<'a>(
 /// The taxable amount for an authority. Its limits refer to the price of a piece after discounts, without
 /// deposit; a weighed line is one piece.
 fn taxed_by(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Money {
-    let net = total.net();
+    let net = total.taxed_price();
     let none = Money::zero(net.currency());
     let pieces = i128::from(line.quantity.pieces().unwrap_or(1).max(1));
     let whole = i128::from(net.minor());

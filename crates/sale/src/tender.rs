@@ -354,14 +354,16 @@ impl<'a> Paying<'a> {
         let cart = self.cart.as_ref();
         let priced = || price(cart, self.book, self.at, self.settings.currency);
         let totals = self.totals.take().unwrap_or_else(priced);
-        let given: Vec<&str> = totals.given().collect();
-        let coupons_used = terms::used_coupons(cart, self.book, &given, self.settings.currency);
+        let (id, at) = (receipt_id(register, ctx), cart.promotions_at(self.at));
+        let coupons_printed =
+            crate::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
+        let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
         let refunds = match self.due.is_negative() && !ctx.in_training {
             true => Refunds::of(cart, &tenders, -self.due, ctx).made(),
             false => Vec::new(),
         };
         Receipt {
-            id: receipt_id(register, ctx),
+            id,
             cart: cart.id,
             lane_name: ctx.lane_name.to_owned(),
             store_name: self.settings.store_name.clone(),
@@ -386,6 +388,8 @@ impl<'a> Paying<'a> {
                 notes: cart.notes.clone(),
                 terms: cart.terms.clone(),
                 coupons_used,
+                coupons_printed,
+                tracked: crate::history::tracked(cart, self.book, at),
                 refunds,
                 refund_otherwise: cart.refund_otherwise.as_deref().cloned(),
                 voids: cart.voids.clone(),

@@ -22,8 +22,8 @@ use crate::decide::{Decision, parse_amount, selling, with_cart};
 use crate::people::{Who, reasoned};
 use crate::price::{basket_of, price, shopper_of};
 use crate::{
-    Cart, CartPhase, Context, Event, LocalTime, Reason, Refusal, Register, TaxRules, gift_cards,
-    name_of_tender,
+    Cart, CartPhase, Context, Event, LocalTime, PurchaseHistory, Reason, Refusal, Register,
+    TaxRules, Totals, gift_cards, name_of_tender,
 };
 
 /// The most coupons and the most manual discounts of one sale.
@@ -135,35 +135,6 @@ pub struct CustomerSnapshot {
     /// The tax exemption certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exemption: Option<String>,
-}
-
-/// A customer's earlier purchases, as far as a lane knows.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct PurchaseHistory {
-    pub receipts: u64,
-    /// In minor units of the store's currency, minus returns.
-    pub spent_minor: i64,
-    /// How often each promotion was given that gives a discount or has limits across sales.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub given: BTreeMap<String, u32>,
-}
-
-impl PurchaseHistory {
-    /// Adds a receipt of the customer's.
-    pub fn add(&mut self, receipt: &crate::Receipt) {
-        self.receipts = match receipt.detail.voids {
-            None => self.receipts.saturating_add(1),
-            // Of a receipt and what voids it nothing is left.
-            Some(_) => self.receipts.saturating_sub(1),
-        };
-        let total = receipt.totals.total.minor();
-        self.spent_minor = self.spent_minor.saturating_add(total);
-        for (promotion, times) in receipt.totals.times() {
-            let given = self.given.entry(promotion.to_owned()).or_default();
-            *given = given.saturating_add(times);
-        }
-    }
 }
 
 impl CustomerSnapshot {
@@ -282,7 +253,15 @@ pub(crate) fn evolve(terms: &mut Terms, event: &Event) {
             }
         }
         Event::TenderQuoted { tender, .. } => terms.tender.clone_from(tender),
-        Event::LimitsKnown { rights, given, .. } => {
+        Event::LimitsKnown {
+            rights,
+            given,
+            standing,
+            ..
+        } => {
+            if let Some(standing) = standing {
+                terms.standing.clone_from(standing);
+            }
             terms.rights.clone_from(rights);
             terms.standing.history.given.extend(given.clone());
         }
@@ -374,6 +353,7 @@ pub(crate) fn take_coupon(
             return Err(Refusal::CouponCutOff { coupon: own });
         }
     }
+    crate::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
     with_cart(register, ctx, |cart| Event::CouponTaken { cart, coupon })
 }
 
@@ -549,28 +529,39 @@ pub(crate) fn costs_the_same_with(
 }
 
 /// The coupons that a sale uses up: those whose promotions gave something, and of several with the same code
-/// only the valid ones.
+/// only as many valid ones as it took.
 pub(crate) fn used_coupons(
     cart: &Cart,
     book: &CompiledBook,
-    given: &[&str],
+    totals: &Totals,
     currency: Currency,
 ) -> Vec<HandedCoupon> {
     if cart.terms.coupons.is_empty() {
         return Vec::new();
     }
     let basket = basket_of(cart, currency);
-    let used: BTreeSet<&str> = given
+    let mut needed: BTreeMap<&str, u32> = BTreeMap::new();
+    let points = totals
+        .points
         .iter()
-        .filter_map(|id| book.coupon_of(&PromotionId::from(*id)))
-        .collect();
+        .map(|points| (points.promotion.as_str(), 1));
+    for (id, times) in totals.times().chain(points) {
+        let id = PromotionId::from(id);
+        if let Some(code) = book.coupon_of(&id) {
+            let most = needed.entry(code).or_default();
+            *most = book
+                .coupons_needed(&id, times)
+                .unwrap_or(u32::MAX)
+                .max(*most);
+        }
+    }
     let coupons = cart.terms.coupons.iter();
-    let coupons = coupons.filter(|coupon| used.contains(coupon.code.as_str()));
     let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
     let coupons = coupons.filter(|coupon| {
         let taken = taken.entry(&coupon.code).or_default();
         *taken += 1;
-        *taken <= basket.coupons_good(&coupon.code)
+        let needed = needed.get(coupon.code.as_str()).copied().unwrap_or(0);
+        *taken <= basket.coupons_good(&coupon.code).min(needed)
     });
     coupons.cloned().collect()
 }

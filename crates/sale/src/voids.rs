@@ -42,12 +42,8 @@ pub struct PostVoid {
 
 impl PostVoid {
     fn of(receipt: &Receipt, reason: OverrideReason, ctx: &Context<'_>) -> PostVoid {
-        let coupons = receipt.totals.next_coupons.iter();
-        let coupons = coupons.map(|code| HandedCoupon {
-            code: code.clone(),
-            serial: Some(receipt.id.clone()),
-            asks: None,
-        });
+        let coupons = receipt.detail.coupons_printed.iter();
+        let coupons = coupons.map(crate::PrintedCoupon::handed);
         // If one of them was already used, that sale stays as it is.
         let is_unused = |coupon: &HandedCoupon| {
             let single = coupon.single();

@@ -241,6 +241,10 @@ pub fn describe(file: &Path, report: &Value, done: &str) -> String {
              fonts-noto-core and fonts-noto-cjk, and start the lane again."
         ));
     }
+    let warnings = report["warnings"].as_array().into_iter().flatten();
+    for warning in warnings.filter_map(Value::as_str) {
+        text.push_str(&format!("\nWarning: {warning}"));
+    }
     let problems = report["problems"].as_array().cloned().unwrap_or_default();
     if count > 0 {
         let rows = report["rows_left_out"].as_u64().unwrap_or(count);

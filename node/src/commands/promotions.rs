@@ -7,13 +7,15 @@ use std::io::{Cursor, Read};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use catalog::{Import, ImportKind, Item, ItemId, Record};
+use catalog::{Import, ImportKind, Item, ItemId, Record, Settings};
 use clap::{Args, Subcommand};
 use flate2::read::MultiGzDecoder;
+use jiff::Timestamp;
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::{Offset, TimeZone};
 use money::{Currency, Money, Quantity};
 use promotions::{
-    BasketLine, CheckItem, CompiledBook, Instant, PromotionFile, PromotionFileProblem, WallTime,
-    check,
+    BasketLine, CheckItem, CompiledBook, Instant, Place, PromotionFile, PromotionFileProblem, check,
 };
 use serde_json::json;
 
@@ -61,27 +63,52 @@ pub fn run(command: &PromotionsCommand) -> anyhow::Result<Report> {
     }
 }
 
-/// The store's time as it was given, or this machine's.
-fn moment(text: Option<&str>) -> anyhow::Result<Instant> {
-    let seconds = match text {
-        Some(text) => WallTime::parse(text)
-            .with_context(|| format!("'{text}' is not a time: write one like 2026-11-27T09:00"))?
-            .seconds(),
-        None => {
-            let now = jiff::Zoned::now();
-            now.timestamp().as_second() + i64::from(now.offset().seconds())
-        }
+/// The time that was given, or now. A time without an offset is on the wall clock of `zone`.
+fn moment(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
+    let Some(text) = text else {
+        let now = Timestamp::now();
+        return instant(now, zone.to_offset(now));
     };
-    instant(seconds)
+    let wrong = || format!("'{text}' is not a time: write one like 2026-11-27 09:00:00");
+    let pieces = Pieces::parse(text).ok().with_context(wrong)?;
+    let wall = pieces
+        .date()
+        .to_datetime(pieces.time().with_context(wrong)?);
+    let at = match pieces.to_numeric_offset() {
+        Some(offset) => offset.to_timestamp(wall)?,
+        None => zone.to_timestamp(wall)?,
+    };
+    // A `Z` says nothing about the store's own offset.
+    let stated = pieces
+        .to_numeric_offset()
+        .filter(|_| !text.ends_with(['Z', 'z']));
+    instant(at, stated.unwrap_or(zone.to_offset(at)))
 }
 
-/// A time on the store's wall clock. It is stated as if it were UTC: promotions are judged by it alone.
-fn instant(seconds: i64) -> anyhow::Result<Instant> {
-    let unix_ms = u64::try_from(seconds.saturating_mul(1_000));
+fn instant(at: Timestamp, offset: Offset) -> anyhow::Result<Instant> {
+    let unix_ms = u64::try_from(at.as_millisecond());
     Ok(Instant {
         unix_ms: unix_ms.context("a time before 1970 cannot be priced at")?,
-        offset_minutes: 0,
+        offset_minutes: offset.seconds() / 60,
     })
+}
+
+fn settings(path: &Path) -> anyhow::Result<Settings> {
+    toml::from_slice(&read(path)?)
+        .with_context(|| format!("{} is not a settings file", path.display()))
+}
+
+/// The store's time zone: that of its settings, else the first that a promotion names, else this computer's.
+fn zone(settings: Option<&Settings>, file: &PromotionFile) -> anyhow::Result<TimeZone> {
+    let named = file
+        .promotions
+        .iter()
+        .find_map(|promotion| promotion.when.zone.as_ref());
+    let Some(name) = settings.map(|settings| &settings.time_zone).or(named) else {
+        return Ok(TimeZone::system());
+    };
+    TimeZone::get(name)
+        .with_context(|| format!("'{name}' is not a time zone: write one such as Europe/Berlin"))
 }
 
 pub(super) fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
@@ -239,6 +266,15 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
             false => Exit::Failed,
         },
     })
+}
+
+fn place(settings: Option<Settings>) -> Place {
+    let settings = settings.unwrap_or_default();
+    Place {
+        store: Some(settings.store_number).filter(|number| !number.is_empty()),
+        store_groups: settings.store_groups,
+        ..Place::default()
+    }
 }
 
 #[cfg(test)]

@@ -479,6 +479,8 @@ fn is_about_goods(refusal: &Refusal) -> bool {
             | Refusal::CouponTwice { .. }
             | Refusal::CouponUsed { .. }
             | Refusal::CouponCutOff { .. }
+            | Refusal::CouponNotIssued { .. }
+            | Refusal::CouponGoodsReturned { .. }
             | Refusal::UnknownSlip { .. }
             | Refusal::UnknownReceipt { .. }
             | Refusal::NotSignedIn

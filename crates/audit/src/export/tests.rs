@@ -112,6 +112,7 @@ fn dress(receipt: &mut Receipt) {
         name: "2 milks".to_owned(),
         amount: usd(40),
         times: 1,
+        funded_by: None,
     }];
     receipt.lines[1].detail.linked_to = Some(1);
 }

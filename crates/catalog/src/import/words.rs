@@ -66,6 +66,13 @@ fn title_word(word: &str) -> String {
     }
 }
 
+impl crate::DepartmentId {
+    /// The id that an import gives the department with this name: `beer-wine` for `Beer & Wine`.
+    pub fn from_name(name: &str) -> Self {
+        Self(slug(name))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -172,6 +172,7 @@ fn receipt(sold: &[Sold], promotions: &[(&str, &str)], cash: &[&str]) -> Receipt
                     name: (*name).to_owned(),
                     amount: money(amount),
                     times: 1,
+                    funded_by: None,
                 })
                 .collect(),
             tax_added: tax_of(false),
@@ -519,7 +520,12 @@ fn a_reprint_says_so() {
 fn what_is_printed_in_training_is_no_receipt() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
     receipt.id = "T3-000042".to_owned();
-    receipt.totals.next_coupons = vec!["SPRING".to_owned()];
+    receipt.detail.coupons_printed = vec![sale::PrintedCoupon {
+        code: "SPRING".to_owned(),
+        serial: "1-000042-9XW2M4TB".to_owned(),
+        until: Some("2026-12-11".to_owned()),
+        ..sale::PrintedCoupon::default()
+    }];
     receipt.detail.training = true;
     check("training", &receipt, &style());
     let text = text_of(&document(&receipt, &style()));
@@ -600,6 +606,7 @@ fn each_line_says_what_it_got() {
         name: name.to_owned(),
         amount: money(amount),
         times: 0,
+        funded_by: None,
     };
     receipt.totals.lines[0].promotions = vec![part("Soap week", "1.00"), part("Dented", "0.60")];
     receipt.totals.points = vec![PointsTotal {
@@ -607,6 +614,11 @@ fn each_line_says_what_it_got() {
         name: "Double points".to_owned(),
         points: 18,
     }];
-    receipt.totals.next_coupons = vec!["AUTUMN".to_owned()];
+    receipt.detail.coupons_printed = vec![sale::PrintedCoupon {
+        code: "AUTUMN".to_owned(),
+        serial: "1-000042-9XW2M4TB".to_owned(),
+        until: Some("2026-12-11".to_owned()),
+        ..sale::PrintedCoupon::default()
+    }];
     check("promotions", &receipt, &style());
 }

@@ -59,6 +59,7 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
                 name: "tv".to_owned(),
                 amount: usd(100),
                 times: 2,
+                funded_by: None,
             }];
             return completed(sold);
         }

@@ -12,6 +12,7 @@ fn part(promotion: &str, times: u32) -> PromotionTotal {
         name: promotion.to_owned(),
         amount: usd(100),
         times,
+        funded_by: None,
     }
 }
 

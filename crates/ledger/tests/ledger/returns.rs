@@ -427,6 +427,7 @@ fn what_customers_bought_is_kept() {
             name: "Door-buster".to_owned(),
             amount: usd(10),
             times,
+            funded_by: None,
         }];
         ingest(&mut shop, vec![a.write(completed(receipt))]);
         let history = shop.view().history(&"700".into()).unwrap();
@@ -448,7 +449,7 @@ fn what_customers_bought_is_counted_by_item() {
         let view = shop.view();
         ["700", "701"].map(|customer| view.bought(&customer.into(), &"milk".into()).unwrap())
     };
-    assert_eq!(bought(&mut shop, &mut a, sold("1-000002"), "700"), [2, 0]);
+    assert_eq!(bought(&mut shop, &mut a, sold("1-000001"), "700"), [2, 0]);
     assert_eq!(bought(&mut shop, &mut a, sold("1-000003"), "701"), [2, 2]);
     assert_eq!(
         bought(&mut shop, &mut a, back("1-000004", 1000, true), "700"),
@@ -557,4 +558,29 @@ fn points_go_back_to_who_paid_with_them() {
     assert_eq!(points(None), [Some(8), None]);
     assert_eq!(points(Some("700")), [Some(13), None]);
     assert_eq!(points(Some("701")), [Some(8), Some(5)]);
+}
+
+#[test]
+fn m24_a_return_is_taken_off_the_buyer_whoever_brings_it_and_whichever_arrives_first() {
+    for bearer in [None, Some("700"), Some("701")] {
+        for order in [[0, 1], [1, 0]] {
+            let mut shop = Shop::with_lanes("ab");
+            let (mut sale, mut refund) = (sold("1-000001"), back("2-000001", 2000, true));
+            (sale.customer, refund.customer) = (Some("700".into()), bearer.map(Into::into));
+            sale.totals.lines = vec![line_total(1, usd(198))];
+            refund.totals.lines = vec![line_total(1, usd(-198))];
+            refund.totals.total = usd(-198);
+            let entries = [
+                Journal::of('a').write(completed(sale)),
+                Journal::of('b').write(completed(refund)),
+            ];
+            for at in order {
+                ingest(&mut shop, vec![entries[at].clone()]);
+            }
+            for customer in ["700".into(), "701".into()] {
+                assert_eq!(shop.view().history(&customer).unwrap(), Default::default());
+                assert_eq!(shop.view().bought(&customer, &"milk".into()).unwrap(), 0);
+            }
+        }
+    }
 }

@@ -68,6 +68,7 @@ fn terms() -> Terms {
             tax: TaxRules {
                 rounding: TaxRounding::Invoice,
                 deposits_taxed: true,
+                manufacturer_coupons_reduce_tax: true,
                 exempt_from_included: true,
             },
             part_returns: PartReturns::KeepBenefit,
@@ -80,6 +81,15 @@ fn terms() -> Terms {
             history: PurchaseHistory {
                 receipts: 7,
                 spent_minor: 12_345,
+                stamps: [("coffee".to_owned(), 7)].into(),
+                months: [(
+                    "2026-11".to_owned(),
+                    promotions::MonthlyTotals {
+                        spent_minor: 12_345,
+                        saved_minor: [("staff".to_owned(), 500)].into(),
+                    },
+                )]
+                .into(),
                 given: [("tv".to_owned(), 1)].into(),
             },
             bought: [("milk".into(), 3)].into(),
@@ -135,6 +145,7 @@ fn full_line() -> Line {
         holidays: Vec::new(),
     }];
     line.detail = LineDetail {
+        free_gift: true,
         marks: Marks {
             lot: Some("L7".to_owned()),
             serial: Some("S1".to_owned()),
@@ -423,6 +434,7 @@ fn full_receipt() -> Receipt {
         name: "Door-buster".to_owned(),
         amount: usd(5),
         times: 1,
+        funded_by: Some("manufacturer".to_owned()),
     };
     let mut receipt = receipt(cart(), DAY, &[("milk", 2000, 198)]);
     receipt.customer = Some("700".into());
@@ -435,6 +447,7 @@ fn full_receipt() -> Receipt {
         promotions: vec![promotion.clone()],
         tax_detail: TaxDetail {
             food_stamps: None,
+            coupons_taxed: true,
             exempt: true,
             deposit_taxed: true,
             parts: vec![part.clone()],
@@ -600,6 +613,7 @@ fn price_events() -> Vec<Event> {
         Event::LimitsKnown {
             cart,
             rights: terms().rights,
+            standing: Some(Box::new(terms().standing)),
             given: [("tv".to_owned(), 1)].into(),
         },
         Event::RefundOtherwise {

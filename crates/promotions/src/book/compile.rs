@@ -1,7 +1,9 @@
 //! Compiles the promotions of a file.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use catalog::ItemId;
 use money::{Currency, Money};
 
 use super::dominated::Earlier;
@@ -56,6 +58,14 @@ impl CompiledBook {
         for promotion in in_order {
             let compiled = maker.promotion(promotion);
             maker.book.note(&compiled);
+            let gift = promotion.gift.clone();
+            maker
+                .book
+                .gifts
+                .extend(gift.map(|item| (promotion.id.clone(), item)));
+            if promotion.printed_only {
+                maker.book.printed.extend(promotion.coupon.clone());
+            }
             maker.book.add(compiled, &mut earlier);
         }
         let mut problems = maker.problems;
@@ -72,6 +82,17 @@ impl CompiledBook {
             let counted = self.coupons.entry(coupon.clone()).or_default();
             *counted |= compiled.limits.basket.is_some();
         }
+        for act in &compiled.acts {
+            if let What::NextCoupon { code, .. } = &act.what {
+                self.printed.insert(code.clone());
+            }
+        }
+        self.looks_at_months |= compiled.allowance.is_some() || compiled.who.spent_in.is_some();
+        let who = &compiled.who;
+        self.looks_at_history |= compiled.limits.is_tracked()
+            || who.spent.is_some()
+            || who.bought.is_some()
+            || who.every_purchases.is_some();
         self.looks_at_tenders |= compiled.tender.is_some();
         self.is_limited |= compiled.limits.beyond_basket();
         self.looks_at_birthdays |= compiled.who.birthday_days.is_some();
@@ -207,6 +228,9 @@ impl Maker<'_> {
             self.problem(promotion.line, message, "write one such as Europe/Berlin");
             Schedule::default()
         });
+        let allowance = promotion.limits.allowance.as_ref();
+        let allowance = allowance.map(|(amount, period)| (self.amount(amount), *period));
+        let cap = promotion.cap.as_ref().map(|cap| self.amount(cap));
         Compiled {
             id: promotion.id.clone(),
             name: promotion.name.clone(),
@@ -225,7 +249,9 @@ impl Maker<'_> {
             exclusive: promotion.exclusive,
             of: promotion.of,
             limits: promotion.limits.clone(),
-            cap: promotion.cap.as_ref().map(|cap| self.amount(cap)),
+            cap: cap.or(allowance.map(|(amount, _)| amount)),
+            allowance,
+            funded_by: promotion.funded_by.clone(),
             spread: promotion.spread,
             over: promotion.over,
             needs: self.needs(&promotion.needs),
@@ -234,6 +260,7 @@ impl Maker<'_> {
                 .iter()
                 .map(|give| Act {
                     what: self.what(&give.what),
+                    matching: give.matching,
                     needs: self.needs(&give.needs),
                     phase: given.phase(phase(promotion, &give.what), &give.what),
                 })
@@ -289,6 +316,7 @@ impl Maker<'_> {
             every_purchases: who.every_purchases,
             birthday_days: who.birthday_days,
             spent: who.spent.as_ref().map(|spent| self.amount(spent)),
+            spent_in: who.spent_in,
             bought: who.bought.clone(),
         }
     }
@@ -380,14 +408,7 @@ impl Maker<'_> {
                 self.of_every(selector, (*of, *units), reward, *rewarded)
             }
             Gives::Set { parts, reward } => self.bundle(parts, reward.as_ref()),
-            Gives::Different { selector, tiers } => {
-                let tiers = self.steps(tiers);
-                What::Set {
-                    offer: unlimited(Shape::Different { tiers }),
-                    parts: vec![self.select(selector)],
-                    of_all: false,
-                }
-            }
+            Gives::Different { selector, tiers } => self.different(selector, tiers),
             Gives::Total {
                 selector,
                 steps,
@@ -399,29 +420,57 @@ impl Maker<'_> {
                 per: per.as_ref().map(|per| self.amount(per)),
                 tax: *tax,
             },
-            Gives::Prices(prices) => {
-                let prices = prices.iter().map(|(item, breaks)| {
-                    let breaks = breaks.iter().map(|(units, p)| (*units, self.amount(p)));
-                    let breaks = breaks.collect();
-                    (self.book.names.item(&item.0), breaks)
-                });
-                What::Prices(prices.collect())
-            }
+            Gives::Prices(prices) => self.prices(prices),
             Gives::Points(points) => What::Points(*points),
             Gives::PointsPer {
                 selector,
                 points,
                 every,
-            } => What::PointsPer {
-                select: self.select(selector),
-                points: *points,
-                every: match every {
-                    crate::Every::Spend(spend) => Every::Spend(self.amount(spend)),
-                    crate::Every::Units(units) => Every::Units(i64::from(*units)),
-                },
+            } => self.points_per(selector, *points, every),
+            Gives::PointsTimes { factor, selector } => What::PointsTimes {
+                factor: *factor,
+                select: (!selector.is_empty()).then(|| self.select(selector)),
             },
-            Gives::PointsTimes(times) => What::PointsTimes(*times),
-            Gives::NextCoupon { code } => What::NextCoupon(code.clone()),
+            Gives::NextCoupon {
+                code,
+                selector,
+                per,
+                valid_days,
+            } => What::NextCoupon {
+                code: code.clone(),
+                select: self.select(selector),
+                per: per.as_ref().map(|per| self.amount(per)),
+                valid_days: *valid_days,
+            },
+        }
+    }
+
+    fn prices(&mut self, prices: &BTreeMap<ItemId, Vec<(u32, FileAmount)>>) -> What {
+        let prices = prices.iter().map(|(item, breaks)| {
+            let breaks = breaks.iter().map(|(units, p)| (*units, self.amount(p)));
+            let breaks = breaks.collect();
+            (self.book.names.item(&item.0), breaks)
+        });
+        What::Prices(prices.collect())
+    }
+
+    fn points_per(&mut self, selector: &Selector, points: i64, every: &crate::Every) -> What {
+        What::PointsPer {
+            select: self.select(selector),
+            points,
+            every: match every {
+                crate::Every::Spend(spend) => Every::Spend(self.amount(spend)),
+                crate::Every::Units(units) => Every::Units(i64::from(*units)),
+            },
+        }
+    }
+
+    fn different(&mut self, selector: &Selector, tiers: &[(u32, FileReward)]) -> What {
+        let tiers = self.steps(tiers);
+        What::Set {
+            offer: unlimited(Shape::Different { tiers }),
+            parts: vec![self.select(selector)],
+            of_all: false,
         }
     }
 
@@ -500,7 +549,7 @@ pub(crate) fn phase(promotion: &Promotion, what: &Gives) -> PricingPhase {
         Gives::Total { .. } => PricingPhase::Threshold,
         Gives::Points(_)
         | Gives::PointsPer { .. }
-        | Gives::PointsTimes(_)
+        | Gives::PointsTimes { .. }
         | Gives::NextCoupon { .. } => {
             return PricingPhase::Points;
         }

@@ -44,7 +44,7 @@ impl Earlier {
 }
 
 /// The goods that an act applies to.
-pub(super) fn goods(what: &What) -> impl Iterator<Item = &Select> {
+pub(crate) fn goods(what: &What) -> impl Iterator<Item = &Select> {
     let (one, parts) = match what {
         What::Unit { select, .. } | What::Total { select, .. } | What::PointsPer { select, .. } => {
             (Some(select), &[][..])
@@ -67,6 +67,7 @@ fn is_one_of_many(book: &CompiledBook, promotion: &Compiled) -> bool {
         (layer, _) => book.layers[layer - 1],
     };
     within == Within::Best
+        && act.matching == crate::Matching::Any
         && matches!(
             act.what,
             What::Unit { .. } | What::Set { .. } | What::Total { .. }

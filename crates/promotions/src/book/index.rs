@@ -28,7 +28,7 @@ impl Index {
                     let items = prices.keys();
                     items.for_each(|name| note(&mut self.items[*name as usize], place));
                 }
-                What::Points(_) | What::PointsTimes(_) | What::NextCoupon(_) => {
+                What::Points(_) | What::PointsTimes { .. } | What::NextCoupon { .. } => {
                     note(&mut self.anywhere, place);
                 }
             }

@@ -2,6 +2,7 @@
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
+use catalog::DepartmentId;
 use indexmap::IndexMap;
 
 use crate::{BasketLine, Selector};
@@ -104,6 +105,16 @@ impl Names {
         number(&mut self.items, item.to_owned())
     }
 
+    /// A department's name gets the same number as its id.
+    fn department(&mut self, name: &DepartmentId) -> u32 {
+        if let Some(known) = self.departments.get(&name.0) {
+            return *known;
+        }
+        let id = number(&mut self.departments, DepartmentId::from_name(&name.0).0);
+        self.departments.insert(name.0.clone(), id);
+        id
+    }
+
     pub fn counts(&self) -> (usize, usize, usize) {
         (self.items.len(), self.departments.len(), self.brands.len())
     }
@@ -120,9 +131,7 @@ impl Names {
         let brands = selector.brands.iter();
         Select {
             items: list(&mut items.map(|item| number(&mut self.items, item.0.clone()))),
-            departments: list(
-                &mut departments.map(|name| number(&mut self.departments, name.0.clone())),
-            ),
+            departments: list(&mut departments.map(|name| self.department(name))),
             brands: list(&mut brands.map(|name| number(&mut self.brands, name.clone()))),
             all: selector.all,
             attributes: selector

@@ -21,7 +21,7 @@ pub(super) struct Rivals<'f> {
     currency: Currency,
     all: Vec<Rival<'f>>,
     items: BTreeMap<&'f ItemId, Vec<usize>>,
-    departments: BTreeMap<&'f DepartmentId, Vec<usize>>,
+    departments: BTreeMap<DepartmentId, Vec<usize>>,
     brands: BTreeMap<&'f str, Vec<usize>>,
     /// What may be for anything.
     anywhere: Vec<usize>,
@@ -80,7 +80,10 @@ impl<'f> Rivals<'f> {
             self.items.entry(item).or_default().push(place);
         }
         for department in &selector.departments {
-            self.departments.entry(department).or_default().push(place);
+            self.departments
+                .entry(DepartmentId::from_name(&department.0))
+                .or_default()
+                .push(place);
         }
         for brand in &selector.brands {
             self.brands.entry(brand).or_default().push(place);
@@ -123,7 +126,8 @@ impl<'f> Rivals<'f> {
         let brand = item.brand.as_deref();
         let lists = [
             self.items.get(&item.item),
-            self.departments.get(&item.department),
+            self.departments
+                .get(&DepartmentId::from_name(&item.department.0)),
             brand.and_then(|brand| self.brands.get(brand)),
             Some(&self.anywhere),
         ];

@@ -5,7 +5,7 @@ use catalog::{CustomerId, ItemId, Tier};
 use super::promotion::{COUNT_MAX, ID_CHARS_MAX};
 use super::reader::{Keys, Reader};
 use crate::tree::{Node, Value};
-use crate::{Audience, DailyHours, Day, Validity, Weekday, Where, Window};
+use crate::{Audience, DailyHours, Day, Period, Validity, Weekday, Where, Window};
 
 const TIERS: &str = "write basic, silver or gold";
 
@@ -40,8 +40,16 @@ impl Reader<'_> {
                 .and_then(|node| self.whole(node, "number of days", (0, 180)))
                 .map(|days| days as u16),
             spent: keys.take("spent").and_then(|node| self.amount(node)),
+            spent_in: self.word(&mut keys, "spent_in", &Period::WORDS),
             bought: keys.take("bought").and_then(|node| self.bought(node)),
         };
+        if who.spent_in.is_some() && who.spent.is_none() {
+            self.problem(
+                node.at,
+                "the amount is missing",
+                "write spent beside spent_in",
+            );
+        }
         keys.finish(self);
         who
     }
@@ -69,6 +77,8 @@ impl Reader<'_> {
         let place = Where {
             stores: self.names(&mut keys, "stores", |name| name),
             store_groups: self.names(&mut keys, "store_groups", |name| name),
+            except_stores: self.names(&mut keys, "except_stores", |name| name),
+            except_store_groups: self.names(&mut keys, "except_store_groups", |name| name),
             channels: self.names(&mut keys, "channels", |name| name),
             lanes: self
                 .several(&mut keys, "lanes", "write lane numbers", lane)

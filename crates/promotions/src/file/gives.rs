@@ -13,7 +13,7 @@ use crate::{Every, FileReward, Give, Gives, Rewarded, Selector, SetPart};
 /// The most units of one set, and of one part of it.
 const SET_UNITS_MAX: u32 = 1000;
 /// The most parts of a set, and tiers or steps of a promotion.
-const PARTS_MAX: usize = 12;
+pub(super) const PARTS_MAX: usize = 12;
 /// The most things that a promotion gives or needs.
 const GIVES_MAX: usize = 16;
 
@@ -47,6 +47,7 @@ impl Reader<'_> {
         }
         match given.as_slice() {
             [one] => Some(*one),
+            [] if keys.has_slip_for(&KINDS) => None,
             [] => {
                 let (last, others) = KINDS.split_last()?;
                 let hint = format!("write {} or {last}", others.join(", "));
@@ -64,9 +65,8 @@ impl Reader<'_> {
     /// What a promotion gives: one thing beside its other keys, or a list.
     pub(super) fn gives(&mut self, keys: &mut Keys<'_>) -> Option<Vec<Give>> {
         let Some(node) = keys.take("gives") else {
-            let what = self.what(keys)?;
-            let needs = Vec::new();
-            return Some(vec![Give { what, needs }]);
+            let what = self.what(keys);
+            return self.matched(keys, what, &[]);
         };
         let hint = "write each under a line [[promotion.gives]]";
         let entries = self.array(node, hint)?;
@@ -80,8 +80,9 @@ impl Reader<'_> {
             let mut keys = self.table(entry, "this is nothing to give", hint)?;
             let what = self.what(&mut keys);
             let needs = self.needs(&mut keys);
+            let matched = self.matched(&mut keys, what, &needs);
             keys.finish(self);
-            gives.push(Give { what: what?, needs });
+            gives.extend(matched?);
         }
         Some(gives)
     }
@@ -132,11 +133,34 @@ impl Reader<'_> {
                 let selector = self.selector(keys, Everything::IfNothingElse);
                 self.points_per(node, selector)
             }
-            "points_times" => self.count(node, "factor", 1000).map(Gives::PointsTimes),
-            _ => self
-                .text(node, "coupon code", ID_CHARS_MAX)
-                .map(|code| Gives::NextCoupon { code }),
+            "points_times" => Some(Gives::PointsTimes {
+                selector: self.selector(keys, Everything::Stated),
+                factor: self.count(node, "factor", 1000)?,
+            }),
+            _ => self.next_coupon(keys, node),
         }
+    }
+
+    fn next_coupon(&mut self, keys: &mut Keys<'_>, node: &Node) -> Option<Gives> {
+        let selector = self.selector(keys, Everything::IfNothingElse);
+        let (mut per, mut valid_days) = (None, None);
+        let code = if let Some(mut keys) = Keys::of(node) {
+            let code = self.needed_text(&mut keys, "code", ID_CHARS_MAX);
+            per = keys.take("per_spend").and_then(|node| self.amount(node));
+            valid_days = keys
+                .take("valid_days")
+                .and_then(|node| self.count(node, "number of days", 3660));
+            keys.finish(self);
+            code?
+        } else {
+            self.text(node, "coupon code", ID_CHARS_MAX)?
+        };
+        Some(Gives::NextCoupon {
+            code,
+            selector,
+            per,
+            valid_days,
+        })
     }
 
     fn reward(&mut self, kind: &str, node: &Node) -> Option<FileReward> {

@@ -21,7 +21,9 @@ impl Reader<'_> {
         let selector = self.selector(keys, Everything::Stated);
         if selector.is_empty() {
             let hint = "name items, departments, brands or attributes, or write everything = true";
-            self.problem(at, "it is for nothing", hint);
+            if !keys.has_slip_for(&["items", "departments", "brands", "everything"]) {
+                self.problem(at, "it is for nothing", hint);
+            }
             return None;
         }
         Some(selector)

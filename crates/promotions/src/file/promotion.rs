@@ -1,12 +1,14 @@
 //! Reads promotions, and the settings that a file makes for all of them.
 
-use catalog::Role;
+use catalog::{ItemId, Role};
+use money::Rate;
 
 use super::reader::{Keys, Reader};
-use crate::tree::Node;
+use crate::tree::{Node, Value};
 use crate::{
-    Across, Audience, Choose, Exclusive, Group, Of, Over, PricingPhase, Promotion, PromotionFile,
-    PromotionId, PromotionLimits, Spread, Where, Within,
+    Across, Audience, Choose, Exclusive, FileAmount, FileReward, Give, Gives, Group, MANUFACTURER,
+    Of, Over, Period, PricingPhase, Promotion, PromotionFile, PromotionId, PromotionLimits, Spread,
+    Where, Within,
 };
 
 /// The most characters of an id, of a name.
@@ -34,7 +36,7 @@ impl Reader<'_> {
             id: PromotionId(String::new()),
             name: String::new(),
             line,
-            gives: Vec::new(),
+            gives: gives.unwrap_or_default(),
             needs: Vec::new(),
             when,
             who: Audience {
@@ -53,13 +55,17 @@ impl Reader<'_> {
             cap: None,
             spread: Spread::default(),
             over: Over::default(),
+            funded_by: None,
+            printed_only: false,
+            gift: None,
         };
         self.conditions(&mut keys, &mut promotion);
+        self.loyalty(&mut keys, &mut promotion);
+        self.funding(&mut keys, &mut promotion);
         keys.finish(self);
         promotion.id = PromotionId(id?);
         promotion.name = name?;
-        promotion.gives = gives?;
-        Some(promotion)
+        (!promotion.gives.is_empty()).then_some(promotion)
     }
 
     /// Under which conditions it is given, how often, and beside which others.
@@ -89,8 +95,11 @@ impl Reader<'_> {
         ];
         promotion.exclusive = self.word(keys, "exclusive", &exclusive);
         promotion.of = self.of(keys);
+        if promotion.coupon.is_some() && promotion.gives.iter().any(is_for_pieces) {
+            promotion.limits.basket = Some(1);
+        }
         if let Some(node) = keys.take("limit") {
-            promotion.limits = self.limits(node);
+            promotion.limits = self.limits(node, promotion.limits.basket);
         }
         promotion.cap = keys.take("cap").and_then(|node| self.amount(node));
         let spreads = [
@@ -100,7 +109,70 @@ impl Reader<'_> {
         ];
         promotion.spread = self.word(keys, "remainder", &spreads).unwrap_or_default();
         let overs = [("set", Over::Set), ("reward", Over::Reward)];
-        promotion.over = self.word(keys, "spread_over", &overs).unwrap_or_default();
+        let over = self.word(keys, "spread_over", &overs);
+        let priced = promotion.gives.iter().any(has_priced_part);
+        promotion.over = over.unwrap_or(if priced { Over::Reward } else { Over::Set });
+    }
+
+    /// Stamp cards, allowances and gifts.
+    fn loyalty(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
+        if let Some(node) = keys.take("stamp_card") {
+            promotion.limits.stamp_card = self.count(node, "number of stamps", 1000);
+            let per_unit = |give: &Give| matches!(give.what, Gives::Unit { .. });
+            if promotion.gives.len() > 1 || !promotion.gives.iter().all(per_unit) {
+                self.problem(
+                    node.at,
+                    "a stamp card rewards one piece",
+                    "write percent_off, amount_off or price beside it",
+                );
+            }
+        }
+        promotion.limits.allowance = keys.take("allowance").and_then(|node| self.allowance(node));
+        if self.yes(keys, "add_gift") {
+            promotion.gift = promotion.gives.iter().find_map(free_item);
+            promotion.limits.basket.get_or_insert(1);
+            if promotion.gift.is_none() {
+                self.problem(
+                    keys.at,
+                    "it has no gift to add",
+                    "write percent_off = 100 and name exactly one item",
+                );
+            }
+        }
+    }
+
+    fn allowance(&mut self, node: &Node) -> Option<(FileAmount, Period)> {
+        let hint = "write allowance = { amount = \"500.00\", per = \"year\" }";
+        let mut keys = self.table(node, "this is not an allowance", hint)?;
+        let amount = keys.take("amount").and_then(|node| self.amount(node));
+        let allowance = amount.zip(self.word(&mut keys, "per", &Period::WORDS[..3]));
+        keys.finish(self);
+        if allowance.is_none() {
+            self.problem(node.at, "an allowance needs an amount and a period", hint);
+        }
+        allowance
+    }
+
+    /// Who pays for the discount, and who issues its coupon.
+    fn funding(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
+        let stated = keys
+            .take("funded_by")
+            .and_then(|node| self.text(node, "name", NAME_CHARS_MAX));
+        let gs1 = promotion.coupon.as_deref().is_some_and(is_gs1_offer);
+        promotion.funded_by = match stated.as_deref().map(str::to_lowercase).as_deref() {
+            Some("store") => None,
+            Some(MANUFACTURER | "maker") => Some(MANUFACTURER.to_owned()),
+            Some(_) => stated,
+            None => gs1.then(|| MANUFACTURER.to_owned()),
+        };
+        promotion.printed_only = self.yes(keys, "printed_only");
+        if promotion.printed_only && promotion.coupon.is_none() {
+            self.problem(
+                keys.at,
+                "the coupon is missing",
+                "write coupon beside printed_only",
+            );
+        }
     }
 
     pub(super) fn of(&mut self, keys: &mut Keys<'_>) -> Option<Of> {
@@ -108,21 +180,29 @@ impl Reader<'_> {
         self.word(keys, "of", &words)
     }
 
-    fn limits(&mut self, node: &Node) -> PromotionLimits {
+    /// `basket` is the limit per basket if none is stated.
+    fn limits(&mut self, node: &Node, basket: Option<u32>) -> PromotionLimits {
         let hint = "write limit = { basket = 1 }";
         let Some(mut keys) = self.table(node, "this is not a limit", hint) else {
             return PromotionLimits::default();
         };
+        let basket = keys
+            .take("basket")
+            .map_or(basket, |node| match &node.value {
+                Value::Text(text) if text == "unlimited" => None,
+                _ => self.count(node, "limit", COUNT_MAX),
+            });
         let mut limit = |key: &'static str| {
             let node = keys.take(key)?;
             self.count(node, "limit", COUNT_MAX)
         };
         let limits = PromotionLimits {
-            basket: limit("basket"),
+            basket,
             customer: limit("customer"),
             customer_day: limit("customer_day"),
             store: limit("store"),
             day: limit("day"),
+            ..PromotionLimits::default()
         };
         keys.finish(self);
         limits
@@ -176,4 +256,52 @@ impl Reader<'_> {
         }
         Some(Group { id, within, across })
     }
+}
+
+/// Whether one coupon is good for one piece or set. It is not for volume discounts or for a percentage off everything.
+fn is_for_pieces(give: &Give) -> bool {
+    match &give.what {
+        Gives::Unit { selector, steps } => match steps[..] {
+            [(1, FileReward::Percent(_))] => !selector.everything,
+            [(1, _)] => true,
+            _ => false,
+        },
+        Gives::NFor { .. }
+        | Gives::OfEvery { .. }
+        | Gives::Set { .. }
+        | Gives::Different { .. } => true,
+        _ => false,
+    }
+}
+
+/// "Mustard for 1.00 with sausages" must show the mustard at 1.00.
+fn has_priced_part(give: &Give) -> bool {
+    let Gives::Set { parts, .. } = &give.what else {
+        return false;
+    };
+    parts
+        .iter()
+        .any(|part| matches!(part.reward, Some(FileReward::Price(_))))
+}
+
+fn free_item(give: &Give) -> Option<ItemId> {
+    let Gives::Unit { selector, steps } = &give.what else {
+        return None;
+    };
+    let free = steps[..] == [(1, FileReward::Percent(Rate::from_percent(100)))];
+    selector
+        .items
+        .first()
+        .filter(|_| free && selector.items.len() == 1)
+        .cloned()
+}
+
+/// Whether a coupon is named by a GS1 company prefix and an offer code (AI 8110 and 8112).
+fn is_gs1_offer(code: &str) -> bool {
+    code.split_once('-').is_some_and(|(company, offer)| {
+        let mut digits = company.bytes().chain(offer.bytes());
+        (6..=12).contains(&company.len())
+            && offer.len() == 6
+            && digits.all(|byte| byte.is_ascii_digit())
+    })
 }

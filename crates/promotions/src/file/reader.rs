@@ -49,6 +49,7 @@ impl<'i> Reader<'i> {
             return Ok(file);
         }
         self.problems.sort_by_key(|problem| problem.line);
+        self.problems.dedup();
         Err(self.problems)
     }
 
@@ -57,6 +58,16 @@ impl<'i> Reader<'i> {
             .lines
             .partition_point(|start| *start <= at.min(self.text.len()));
         u32::try_from(line).unwrap_or(u32::MAX)
+    }
+
+    /// Whether a line has curly quotes or guillemets outside its strings, or in a string that never ends.
+    pub fn has_typographic_quotes(&self, line: u32) -> bool {
+        let text = self.text[self.lines[line as usize - 1]..]
+            .lines()
+            .next()
+            .unwrap_or_default();
+        let mut outside = text.split('"').step_by(2).chain(text.rsplit('"').next());
+        outside.any(|part| part.contains(['“', '”', '„', '‘', '’', '«', '»']))
     }
 
     pub fn problem(&mut self, at: usize, message: impl Into<String>, hint: impl Into<String>) {
@@ -309,19 +320,69 @@ impl<'v> Keys<'v> {
             .collect()
     }
 
+    /// Whether an unread key is a slip for one of these. Reporting the slip then says it all.
+    pub fn has_slip_for(&self, wanted: &[&str]) -> bool {
+        let is_slip = |key: &&str| {
+            synonym(key, wanted).is_some()
+                || wanted
+                    .iter()
+                    .any(|word| distance(key, word) <= word.len() / 5)
+        };
+        self.left.keys().any(is_slip)
+    }
+
     /// Reports every unknown key, with the most similar known one.
     pub fn finish(self, reader: &mut Reader<'_>) {
         for (key, (at, _)) in self.left {
-            let nearest = self.asked.iter().min_by_key(|asked| distance(key, asked));
-            let hint = match nearest {
-                Some(near) if distance(key, near) <= near.len() / 2 => {
-                    format!("did you mean {near}?")
-                }
-                _ => format!("leave it out; understood are {}", self.asked.join(", ")),
+            let hint = match synonym(key, &self.asked).or_else(|| nearest(key, &self.asked)) {
+                Some(near) => format!("did you mean {near}?"),
+                None => format!("leave it out; understood are {}", self.asked.join(", ")),
             };
             reader.problem(at, format!("'{key}' is not understood here"), hint);
         }
     }
+}
+
+/// Our keys, and the words that people try instead.
+const SYNONYMS: [(&str, &str); 16] = [
+    (
+        "except",
+        "exclude excludes excluded excluding exclusions without not",
+    ),
+    ("except_stores", "except exclude exclude_stores not"),
+    (
+        "percent_off",
+        "discount percent percentage discount_percent off",
+    ),
+    ("amount_off", "amount discount_amount save dollars_off"),
+    ("price", "sale_price new_price fixed_price"),
+    ("cheapest", "bogo bogof free buy_get"),
+    ("items", "sku skus product products upc plu"),
+    ("departments", "category categories dept"),
+    ("from", "start starts start_date valid_from begin"),
+    ("until", "end ends end_date to valid_to valid_until expires"),
+    ("weekdays", "days day"),
+    ("times", "hours"),
+    ("zone", "timezone time_zone tz"),
+    ("coupon", "code coupon_code promo_code voucher"),
+    ("needs", "requires minimum min_spend minimum_spend"),
+    ("units", "quantity qty count pieces"),
+];
+
+fn synonym(key: &str, known: &[&str]) -> Option<&'static str> {
+    let fits = |(ours, others): &(&str, &str)| {
+        known.contains(ours)
+            && others
+                .split(' ')
+                .any(|other| other.eq_ignore_ascii_case(key))
+    };
+    SYNONYMS.into_iter().find(fits).map(|(ours, _)| ours)
+}
+
+fn nearest(key: &str, known: &[&'static str]) -> Option<&'static str> {
+    let key = key.to_lowercase();
+    let near = known.iter().min_by_key(|word| distance(&key, word))?;
+    (distance(&key, near) <= near.len() / 2).then_some(near)
 }
 
 /// How many letters must change to make one word the other (Levenshtein).

@@ -42,12 +42,19 @@ fn what_can_never_be_given_is_found() {
     );
     check(
         "percent_off = 10\ndepartments = [\"dariy\"]",
-        &["line 2: a: nothing in the catalog is what it is for"],
+        &[
+            "line 2: a: the department 'dariy' is not in the catalog",
+            "line 2: a: nothing in the catalog is what it is for",
+        ],
     );
     let nothing = ["line 2: a: nothing in the catalog is what it is for"];
     for (kind, is_there) in [("yes", true), ("no", false)] {
         let keys = format!("percent_off = 10\nattributes = {{ organic = [\"{kind}\"] }}");
-        check(&keys, if is_there { &[] } else { &nothing });
+        let unknown = [
+            "line 2: a: the attribute 'organic=no' is not in the catalog",
+            nothing[0],
+        ];
+        check(&keys, if is_there { &[] } else { &unknown });
     }
     check("percent_off = 50\ndepartments = [\"fees\"]", &nothing);
     check(

@@ -18,7 +18,7 @@ fn hash(hash: u64, bytes: &[u8]) -> u64 {
 
 /// A change of this hash is a change of prices, or of how they are written: it must be meant, and
 /// lanes of the releases before and after it must not sell in one store.
-const GOLDEN: u64 = 0x2141_ad0b_0951_829f;
+const GOLDEN: u64 = 0xffb9_4838_ac81_9356;
 
 #[test]
 fn ten_thousand_baskets_cost_what_they_always_cost() {

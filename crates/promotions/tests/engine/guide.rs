@@ -85,6 +85,25 @@ impl Example {
                 customer.birthday = Some((month.parse().unwrap(), day.parse().unwrap()));
             }
             ["spent", amount] => customer.spent_minor = dollars(amount).minor(),
+            ["spent", amount, "in", month] => {
+                customer
+                    .months
+                    .entry(month.to_owned())
+                    .or_default()
+                    .spent_minor = dollars(amount).minor();
+            }
+            ["saved", promotion, amount, "in", month] => {
+                customer.id = Some("700".into());
+                let month = customer.months.entry(month.to_owned()).or_default();
+                month
+                    .saved_minor
+                    .insert(promotion.to_owned(), dollars(amount).minor());
+            }
+            ["stamps", card, stamps] => {
+                customer
+                    .stamps
+                    .insert(card.to_owned(), stamps.parse().unwrap());
+            }
             ["bought", item, pieces] => {
                 customer.bought.insert(item.into(), pieces.parse().unwrap());
             }
@@ -102,6 +121,7 @@ impl Example {
         match text.split(' ').collect::<Vec<_>>()[..] {
             ["self-checkout"] => place.self_checkout = true,
             ["channel", channel] => place.channel = Some(channel.to_owned()),
+            ["store", store] => place.store = Some(store.to_owned()),
             ["lane", lane] => place.lane = Some(lane.parse().unwrap()),
             ["store", "group", group] => {
                 place.store_groups.insert(group.to_owned());
@@ -188,7 +208,7 @@ fn check(book: &CompiledBook, text: &str) {
     let next: Vec<&str> = pricing
         .next_coupons
         .iter()
-        .map(|next| &next.code[..])
+        .flat_map(|next| vec![&next.code[..]; next.count as usize])
         .collect();
     assert_eq!(next, coupons, "{text}");
     if !back.is_empty() {

@@ -13,3 +13,5 @@ mod laws;
 mod makers_coupons;
 mod refunds;
 mod schema;
+mod slips;
+mod volume;

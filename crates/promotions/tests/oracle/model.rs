@@ -186,21 +186,24 @@ impl Maker<'_> {
     }
 
     fn unit(&mut self, selector: &Selector, steps: &[(u32, FileReward)], limit: Option<f64>) {
-        let there: f64 = (self.lines.iter())
-            .filter(|line| takes(selector, line))
-            .map(pieces)
-            .sum();
-        let step = steps
-            .iter()
-            .rev()
-            .find(|(from, _)| f64::from(*from) <= there);
-        let Some((_, reward)) = step else { return };
-        let columns = self.units(selector, |price| off(reward, price), f64::INFINITY);
-        if let Some(limit) = limit {
-            let terms = columns.iter().map(|(_, column)| (*column, 1.0)).collect();
-            self.row(terms, 0.0, limit);
-        }
-    }
+        let there: f64 = (self.lines.iter()).filter(|line| takes(selector, line)).map(pieces).sum();
+let mut chosen = Vec::new();
+for (from, reward) in steps.iter().filter(|(from, _)| f64::from(*from) <= there) {
+let columns = self.units(selector, |price| off(reward, price), f64::INFINITY);
+let mut terms: Vec<_> = columns.iter().map(|(_, column)| (*column, 1.0)).collect();
+if let Some(limit) = limit { self.row(terms.clone(), 0.0, limit); }
+if matches!(steps, [(1, _)]) { return; }
+// A step has no units, or enough of them. Units beyond its limit count if nothing else takes them.
+let idle = self.units(selector, |_| 0, f64::INFINITY);
+terms.extend(idle.iter().map(|(_, column)| (*column, 1.0)));
+let step = self.column(0, 1.0);
+let with = |units: f64| [&terms[..], &[(step, -units)]].concat();
+self.row(with(f64::from(*from)), 0.0, f64::INFINITY);
+self.row(with(there), f64::NEG_INFINITY, 0.0);
+chosen.push((step, 1.0));
+}
+if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
+}
 
     /// So many sets, each of so many units of each part.
     fn set(

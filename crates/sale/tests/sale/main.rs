@@ -9,6 +9,7 @@ mod goods;
 mod languages;
 mod limits;
 mod needs;
+mod offers;
 mod other_stores;
 mod pricing;
 mod properties;

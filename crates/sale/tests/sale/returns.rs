@@ -24,8 +24,8 @@ fn a_line_comes_back_for_what_was_paid() {
     // 3.00, deposits of 0.50 and tax of 0.24.
     assert_eq!(total("return 3-000001 2"), -374);
     assert_eq!(total("return 3-000001 3"), -1070);
-    assert_eq!(total("return 3-000001 1 x 1"), -84);
-    assert_eq!(total("return 3-000001 1 x 1 / return 3-000001 1 x 1"), -167);
+    assert_eq!(total("return 3-000001 1 x 1"), -83);
+    assert_eq!(total("return 3-000001 1 x 1 / return 3-000001 1 x 1"), -166);
     assert_eq!(total("return 3-000001 1 x 1 / return 3-000001 1 x 2"), -250);
     assert_eq!(
         total("return 3-000001 1 / return 3-000001 2 / return 3-000001 3"),
@@ -36,7 +36,7 @@ fn a_line_comes_back_for_what_was_paid() {
 #[test]
 fn an_exchange_is_even_or_not() {
     assert_eq!(total("return 3-000001 3 / scan book"), 0);
-    assert_eq!(total("return 3-000001 1 x 1 / scan yogurt"), 16);
+    assert_eq!(total("return 3-000001 1 x 1 / scan yogurt"), 17);
     let lane = Lane::after(&format!("{SOLD} / return 3-000001 3 / scan book / cash"));
     let receipt = lane.register.last_receipt.unwrap();
     assert_balances(&receipt);
@@ -106,7 +106,7 @@ fn what_another_lane_took_back_meanwhile_is_not_paid_for() {
     sold.returned_milli.insert(1, 1_000);
     lane.all("void 1 / return 3-000001 1 x 2 / cash");
     let receipt = lane.register.last_receipt.unwrap();
-    assert_eq!(receipt.totals.total.minor(), -166);
+    assert_eq!(receipt.totals.total.minor(), -167);
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn goods_come_back_by_what_was_set_when_they_were_sold() {
         lane.all("return 3-000001 1 x 1");
         assert_eq!(lane.totals().total.minor(), expected, "{sold:?} {back:?}");
     };
-    check(PartReturns::Prorated, PartReturns::KeepBenefit, -88);
+    check(PartReturns::Prorated, PartReturns::KeepBenefit, -83);
     check(PartReturns::KeepBenefit, PartReturns::Prorated, -100);
 }
 

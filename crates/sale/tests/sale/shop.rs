@@ -486,9 +486,18 @@ impl StoreQueries for Known {
 
     fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
         let mut bought: BTreeMap<ItemId, u32> = BTreeMap::new();
-        let receipts = self.receipts.values().map(|sold| &sold.receipt);
-        let theirs = receipts.filter(|receipt| receipt.customer.as_ref() == Some(customer));
-        for (item, pieces) in theirs.flat_map(Receipt::bought) {
+        let theirs = self
+            .receipts
+            .values()
+            .filter(|sold| sold.receipt.customer.as_ref() == Some(customer));
+        let changes = theirs.flat_map(|sold| {
+            [
+                sold.receipt.bought(),
+                sold.receipt
+                    .bought_change(&BTreeMap::new(), &sold.returned_milli),
+            ]
+        });
+        for (item, pieces) in changes.flatten() {
             if items.contains(item) {
                 let sum = bought.entry(item.clone()).or_default();
                 *sum = sum.saturating_add_signed(i32::try_from(pieces).unwrap());
@@ -499,7 +508,15 @@ impl StoreQueries for Known {
     }
 
     fn history(&self, customer: &CustomerId) -> PurchaseHistory {
-        self.histories.get(customer).cloned().unwrap_or_default()
+        let mut history = self.histories.get(customer).cloned().unwrap_or_default();
+        for sold in self
+            .receipts
+            .values()
+            .filter(|sold| sold.receipt.customer.as_ref() == Some(customer))
+        {
+            history.take_back(&sold.receipt, &BTreeMap::new(), &sold.returned_milli);
+        }
+        history
     }
 
     fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64 {
@@ -705,7 +722,14 @@ impl Lane {
                 false => &LocalRights,
             },
             terminal: self.terminal,
-            keyed_hash: &|_| 0,
+            // Scenarios spell out the numbers of credit notes; coupons only have to differ.
+            keyed_hash: &|text| {
+                text.strip_prefix("coupon")
+                    .unwrap_or_default()
+                    .bytes()
+                    .map(u64::from)
+                    .sum()
+            },
             pin_matches: &|employee, pin| employee.pin_hash == pin.0,
         }
     }

@@ -377,7 +377,7 @@ who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
     );
     assert_eq!(
         buy("customer 700 / return 3-000001 1 x 2"),
-        (usd(0), bought("4 yogurt"))
+        (usd(0), bought("2 yogurt"))
     );
     assert_eq!(
         buy("customer 700 / scan yogurt"),

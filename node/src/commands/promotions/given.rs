@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use promotions::{CompiledBook, GivenBefore, Instant, Pricing, PromotionFile, PromotionId};
+use promotions::{CompiledBook, Day, GivenBefore, Instant, Pricing, PromotionFile, PromotionId};
 
 /// A promotion, a day of the store's calendar, and a household.
-type OnDay = (PromotionId, u64, Option<String>);
+type OnDay = (PromotionId, Day, Option<String>);
 
 pub struct Given<'b> {
     book: &'b CompiledBook,
@@ -15,11 +15,6 @@ pub struct Given<'b> {
     in_all: BTreeMap<PromotionId, u64>,
     /// In all of the store where no household is named.
     on_day: BTreeMap<OnDay, u64>,
-}
-
-/// Days since 1970, by the store's clock.
-fn day_of(at: Instant) -> u64 {
-    at.unix_ms / (24 * 60 * 60 * 1_000)
 }
 
 impl<'b> Given<'b> {
@@ -37,7 +32,7 @@ impl<'b> Given<'b> {
     pub fn left(&self, at: Instant, household: Option<&String>) -> BTreeMap<PromotionId, u32> {
         let of = |id: &PromotionId| {
             let day = |household: Option<&String>| {
-                let key = (id.clone(), day_of(at), household.cloned());
+                let key = (id.clone(), at.day(), household.cloned());
                 self.on_day.get(&key).copied().unwrap_or(0)
             };
             let given = GivenBefore {
@@ -56,7 +51,7 @@ impl<'b> Given<'b> {
             let times = u64::from(times);
             *self.in_all.entry(promotion.clone()).or_default() += times;
             let mut on_day = |household: Option<String>| {
-                let key = (promotion.clone(), day_of(at), household);
+                let key = (promotion.clone(), at.day(), household);
                 *self.on_day.entry(key).or_default() += times;
             };
             on_day(None);

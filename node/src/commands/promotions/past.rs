@@ -9,21 +9,21 @@ use std::fmt;
 use anyhow::Context;
 use catalog::{Item, ItemId};
 use csv::{ReaderBuilder, StringRecord, Trim};
+use jiff::tz::TimeZone;
 use money::{Quantity, Unit};
-use promotions::WallTime;
+use promotions::Instant;
 
 /// Column names that mean the same; the first of them that the header has is read.
 const ITEM: [&str; 2] = ["item", "product_id"];
 const QUANTITY: [&str; 1] = ["quantity"];
-const BASKET: [&str; 2] = ["basket", "basket_id"];
+const BASKET: [&str; 3] = ["basket", "basket_id", "receipt"];
 const TIME: [&str; 2] = ["time", "transaction_timestamp"];
-const HOUSEHOLD: [&str; 2] = ["household", "household_id"];
+const HOUSEHOLD: [&str; 3] = ["household", "household_id", "customer"];
 
 /// A basket that was sold once.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Past {
-    /// On the store's clock, where the file tells.
-    pub time: Option<WallTime>,
+    pub time: Option<Instant>,
     pub household: Option<String>,
     pub lines: Vec<(ItemId, Quantity)>,
 }
@@ -59,12 +59,14 @@ struct Columns {
     basket: Option<usize>,
     time: Option<usize>,
     household: Option<usize>,
+    /// In an export, what the row is: a sale, a return, a tender and so on.
+    kind: Option<usize>,
 }
 
 /// A row that can be used, of the basket that it names.
 struct Row {
     basket: String,
-    time: Option<WallTime>,
+    time: Option<Instant>,
     household: Option<String>,
     item: ItemId,
     /// `None` where the catalog has not the item.
@@ -72,14 +74,25 @@ struct Row {
 }
 
 /// Reads past baskets. Fails where the header lacks a column that is needed.
-pub fn read(bytes: &[u8], items: &BTreeMap<ItemId, Item>) -> anyhow::Result<PastFile> {
+pub fn read(
+    bytes: &[u8],
+    items: &BTreeMap<ItemId, Item>,
+    zone: &TimeZone,
+) -> anyhow::Result<PastFile> {
     let mut reader = ReaderBuilder::new().trim(Trim::All).from_reader(bytes);
     let columns = Columns::of(reader.headers().context("the baskets have no header")?)?;
     let mut file = PastFile::default();
     let mut places: BTreeMap<String, usize> = BTreeMap::new();
     for record in reader.records() {
         let (line, row) = match &record {
-            Ok(record) => (record.position(), columns.row(record, items)),
+            Ok(record)
+                if columns
+                    .kind
+                    .is_some_and(|kind| record.get(kind) != Some("sale")) =>
+            {
+                continue;
+            }
+            Ok(record) => (record.position(), columns.row(record, items, zone)),
             Err(error) => (error.position(), Err(unreadable(error))),
         };
         let line = line.map_or(0, csv::Position::line);
@@ -87,7 +100,8 @@ pub fn read(bytes: &[u8], items: &BTreeMap<ItemId, Item>) -> anyhow::Result<Past
             file.bad.push(BadRow { line, why });
         }
     }
-    file.baskets.sort_by_key(|basket| basket.time);
+    file.baskets
+        .sort_by_key(|basket| basket.time.map(|time| time.unix_ms));
     Ok(file)
 }
 
@@ -121,10 +135,16 @@ impl Columns {
             basket: column(&BASKET),
             time: column(&TIME),
             household: column(&HOUSEHOLD),
+            kind: column(&["receipt"]).and(column(&["kind"])),
         })
     }
 
-    fn row(&self, record: &StringRecord, items: &BTreeMap<ItemId, Item>) -> Result<Row, String> {
+    fn row(
+        &self,
+        record: &StringRecord,
+        items: &BTreeMap<ItemId, Item>,
+        zone: &TimeZone,
+    ) -> Result<Row, String> {
         let text = |column: usize| record.get(column).unwrap_or_default();
         let stated = |column: Option<usize>| column.map(text).filter(|text| !text.is_empty());
         let item = text(self.item);
@@ -140,6 +160,7 @@ impl Columns {
         // What is not in the catalog may be weighed.
         let unit = found.map_or(Unit::Kilogram, |item| item.sold_by);
         let quantity = Quantity::parse(text(self.quantity), unit).map_err(|e| e.to_string())?;
+        let time = |text| super::moment(Some(text), zone).map_err(|error| error.to_string());
         Ok(Row {
             basket: basket.to_owned(),
             time: stated(self.time).map(time).transpose()?,
@@ -148,11 +169,6 @@ impl Columns {
             quantity: found.map(|_| quantity),
         })
     }
-}
-
-fn time(text: &str) -> Result<WallTime, String> {
-    let time = WallTime::parse(text).filter(|time| time.seconds() >= 0);
-    time.ok_or_else(|| format!("'{text}' is not a time: write one like 2026-11-27 09:00:00"))
 }
 
 impl PastFile {
@@ -201,7 +217,7 @@ mod tests {
 
     /// `8: 16102 2, potatoes 0.4; bad line 3: …; unknown x 1`, baskets by household.
     fn check(text: &str, expected: &str) {
-        let file = read(text.as_bytes(), &items()).unwrap();
+        let file = read(text.as_bytes(), &items(), &TimeZone::UTC).unwrap();
         let baskets = file.baskets.iter().map(|basket| {
             let lines = basket.lines.iter();
             let lines: Vec<String> = lines
@@ -228,6 +244,19 @@ mod tests {
         check(
             "basket,item,quantity\na,16102,2\nb,16102,1\na,potatoes,1\n",
             "?: 16102 2, potatoes 1.000 kg; ?: 16102 1",
+        );
+    }
+
+    #[test]
+    fn r6_an_export_is_read_as_it_is() {
+        check(
+            "\u{feff}receipt,time,customer,kind,item,quantity\n\
+             1-1,2026-12-23T21:30:18-05:00,8,sale,16102,2\n\
+             1-1,2026-12-23T21:30:18-05:00,8,tender,,\n\
+             1-2,2026-12-23T21:31:00-05:00,8,return,16102,1\n\
+             ,2026-12-23T21:32:00-05:00,,voided,16102,1\n\
+             1-3,2026-12-23T21:33:00-05:00,,sale,potatoes,0.400\n",
+            "8: 16102 2; ?: potatoes 0.400 kg",
         );
     }
 
@@ -269,7 +298,7 @@ mod tests {
 
     #[test]
     fn a_header_without_a_needed_column_is_refused() {
-        let error = read(b"basket,item\n1,16102\n", &items()).unwrap_err();
+        let error = read(b"basket,item\n1,16102\n", &items(), &TimeZone::UTC).unwrap_err();
         assert!(
             error.to_string().contains("no column 'quantity'"),
             "{error}"

@@ -39,7 +39,7 @@ pub struct PriceArgs {
     /// How often the customer bought something before; 0 for the first purchase.
     #[arg(long, value_name = "NUMBER")]
     pub purchases: Option<u64>,
-    /// What the customer spent before.
+    /// What the customer spent before; it counts as spent this month.
     #[arg(long, value_name = "AMOUNT")]
     pub spent: Option<String>,
     /// Pieces of an item that the customer bought before, such as 16102=3; may be repeated.
@@ -77,7 +77,10 @@ pub struct PriceArgs {
     /// door-buster=2; may be repeated. One that is not named is not given.
     #[arg(long, value_name = "PROMOTION=TIMES")]
     pub rights: Vec<String>,
-    /// The store's time, such as 2026-11-27T09:00 [default: now].
+    /// The store's settings (TOML, as for import): its time zone, number and groups.
+    #[arg(long)]
+    pub settings: Option<PathBuf>,
+    /// The store's time, such as 2026-11-27T09:00 or 2026-11-27T09:00+01:00 [default: now].
     #[arg(long)]
     pub at: Option<String>,
     /// Say of every promotion in play what became of it.
@@ -91,7 +94,7 @@ pub struct PriceArgs {
 /// `lanemesh price`.
 pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
     let items = items(&args.catalog, args.currency)?;
-    let (_, book) = match book(&args.promotions, args.currency)? {
+    let (file, book) = match book(&args.promotions, args.currency)? {
         Ok(book) => book,
         Err(problems) => return Ok(unusable(&args.promotions, &problems)),
     };
@@ -107,15 +110,24 @@ pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
     basket.rights = rights(&args.rights, &book)?;
     let by_hand = args.by_hand.iter().map(|text| by_hand(text, &basket));
     basket.manual = by_hand.collect::<anyhow::Result<_>>()?;
+    let settings = args.settings.as_deref().map(super::settings).transpose()?;
+    let zone = super::zone(settings.as_ref(), &file)?;
+    let mut store = super::place(settings);
+    store.store_groups.extend(args.store_group.clone());
     basket.place = Place {
-        store: args.store.clone(),
-        store_groups: args.store_group.iter().cloned().collect(),
+        store: args.store.clone().or(store.store),
+        store_groups: store.store_groups,
         channel: args.channel.clone(),
         lane: args.lane,
         self_checkout: args.self_checkout,
     };
-    let customer = buyer(args)?;
-    let at = moment(args.at.as_deref())?;
+    let at = moment(args.at.as_deref(), &zone)?;
+    let mut customer = buyer(args)?;
+    customer
+        .months
+        .entry(promotions::month_of(at))
+        .or_default()
+        .spent_minor = customer.spent_minor;
     let explained = explain(&book, &basket, &customer, at);
     let text = priced_text(&basket, &items, &explained, args.explain);
     let json = serde_json::to_value(&explained).context("a pricing is always JSON")?;
@@ -444,6 +456,26 @@ mod tests {
                 "is no discount by hand: write who gives it and what",
             );
         }
+    }
+
+    #[test]
+    fn r7_hours_are_tried_in_the_zone_of_the_store() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'a'\ntotal_percent_off = 10\n\
+                    times = ['09:00-10:00']\nzone = 'Europe/Berlin'";
+        let file = written(&folder, "promotions.toml", file);
+        let basket = written(&folder, "basket.csv", "item,quantity\n16102,1\n");
+        let london = written(&folder, "settings.toml", "time_zone = 'Europe/London'");
+        let applies = |time: &str, settings: Option<&PathBuf>| {
+            let args = PriceArgs {
+                at: Some(format!("2026-05-04T{time}")),
+                settings: settings.cloned(),
+                ..args(&file, &basket, &[])
+            };
+            price(&args).unwrap().text.contains("applied")
+        };
+        assert!(applies("09:30", None) && applies("09:30+02:00", None) && applies("07:30Z", None));
+        assert!(applies("08:30", Some(&london)) && !applies("09:30", Some(&london)));
     }
 
     /// Each rule says whom and where it is for; the last needs the tax in the price to be taken off.

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::given::Given;
 use super::past::{Past, PastFile};
-use super::{SHOWN_MAX, book, instant, items, line_of, moment, past, unpacked, unusable};
+use super::{SHOWN_MAX, book, items, line_of, moment, past, unpacked, unusable};
 use crate::report::{Exit, Report};
 
 /// Baskets between two steps of the progress bar.
@@ -55,6 +55,7 @@ struct Replay<'b> {
     currency: Currency,
     households: BTreeMap<String, Shopper>,
     given: Given<'b>,
+    place: promotions::Place,
     moved: BTreeMap<PromotionId, Moved>,
     totals: Totals,
 }
@@ -69,9 +70,12 @@ pub struct PromotionsTryArgs {
     /// Past baskets (CSV, gzip or plain), priced at the catalog's prices: a row for each line, with the
     /// columns `item` and `quantity`, and where there are several baskets `basket`; `time` and
     /// `household` where they are known. (`product_id`, `basket_id`, `transaction_timestamp` and
-    /// `household_id` are understood as well.)
+    /// `household_id` are understood as well, and so is the CSV of `lanemesh export`.)
     #[arg(long)]
     pub baskets: PathBuf,
+    /// The store's settings (TOML, as for import): its time zone, number and groups.
+    #[arg(long)]
+    pub settings: Option<PathBuf>,
     /// The store's time at which all are priced [default: each basket's own, or now].
     #[arg(long)]
     pub at: Option<String>,
@@ -86,16 +90,19 @@ pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
         Err(problems) => return Ok(unusable(&args.file, &problems)),
     };
     let items = items(&args.catalog, args.currency)?;
-    let read = past::read(&unpacked(&args.baskets)?, &items)?;
+    let settings = args.settings.as_deref().map(super::settings).transpose()?;
+    let zone = super::zone(settings.as_ref(), &file)?;
+    let read = past::read(&unpacked(&args.baskets)?, &items, &zone)?;
     if read.baskets.is_empty() && read.bad.is_empty() {
         anyhow::bail!("{} holds no basket", args.baskets.display());
     }
-    let stated = moment(args.at.as_deref())?;
+    let stated = moment(args.at.as_deref(), &zone)?;
     let mut replay = Replay::new(&book, &file, args.currency);
+    replay.place = super::place(settings);
     for (done, past) in read.baskets.iter().enumerate() {
         progress(done, read.baskets.len());
         let at = match (past.time, &args.at) {
-            (Some(time), None) => instant(time.seconds())?,
+            (Some(time), None) => time,
             _ => stated,
         };
         replay.price(past, &items, at);
@@ -111,6 +118,7 @@ impl<'b> Replay<'b> {
             currency,
             households: BTreeMap::new(),
             given: Given::new(book, file),
+            place: promotions::Place::default(),
             moved: BTreeMap::new(),
             totals: Totals::default(),
         }
@@ -123,13 +131,14 @@ impl<'b> Replay<'b> {
         });
         let mut basket = Basket::new(self.currency, lines.collect());
         let household = past.household.clone();
+        basket.place = self.place.clone();
         basket.rights = self.given.left(at, household.as_ref());
         let known = household.as_ref().map(|id| self.household(id));
         let mut customer = known.unwrap_or_default();
         let pricing = evaluate(self.book, &basket, &customer, at);
         self.given.add(&pricing, at, household.as_ref());
         if let Some(id) = household {
-            remember(&mut customer, &basket, &pricing);
+            remember(&mut customer, &basket, &pricing, (self.book, at));
             self.households.insert(id, customer);
         }
         self.count(&basket, &pricing);
@@ -250,7 +259,7 @@ impl<'b> Replay<'b> {
                 "share_percent": percent(moved.baskets, totals.baskets), "times": moved.times,
                 "units": moved.units, "revenue": money(moved.revenue_minor),
                 "cost": money(moved.cost_minor), "points": moved.points,
-                "coupons": moved.coupons,
+                "coupons": moved.coupons, "funded_by": self.book.funded_by(id),
             })
         });
         let promotions: Vec<Value> = promotions.collect();
@@ -285,7 +294,29 @@ fn gross(basket: &Basket) -> Money {
 }
 
 /// Adds a basket to what is known of who bought it.
-fn remember(customer: &mut Shopper, basket: &Basket, pricing: &Pricing) {
+fn remember(
+    customer: &mut Shopper,
+    basket: &Basket,
+    pricing: &Pricing,
+    (book, at): (&CompiledBook, Instant),
+) {
+    for (card, numbers) in promotions::tracked(book, basket, customer, at).stamps {
+        let lines = basket
+            .lines
+            .iter()
+            .filter(|line| numbers.contains(&line.line));
+        *customer.stamps.entry(card).or_default() += lines.map(pieces).sum::<i64>();
+    }
+    if book.looks_at_months() {
+        let month = customer.months.entry(promotions::month_of(at)).or_default();
+        month.spent_minor += pricing.paid().minor();
+        for applied in &pricing.applied {
+            *month
+                .saved_minor
+                .entry(applied.promotion.0.clone())
+                .or_default() += applied.amount.minor();
+        }
+    }
     customer.purchases = customer.purchases.map(|before| before + 1);
     customer.spent_minor += (gross(basket) - pricing.total()).minor();
     for line in &basket.lines {
@@ -401,6 +432,7 @@ until = 2020-01-01
             catalog: sample("items.csv"),
             baskets: written("baskets.csv", baskets),
             at: at.map(str::to_owned),
+            settings: None,
             currency: Currency::USD,
         });
         report.unwrap()

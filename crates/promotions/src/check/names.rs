@@ -1,0 +1,110 @@
+//! Finds names that match nothing in the catalog, wherever a promotion uses them.
+
+use std::collections::BTreeSet;
+
+use catalog::DepartmentId;
+
+use super::{CheckItem, Finding, FindingKind, selectors};
+use crate::{Gives, Promotion, PromotionFile, Requirement, Selector};
+
+/// What kind of name it is, and the name.
+type Name = (&'static str, String);
+
+/// The names of a file that no item has matched so far. Items are shown one at a time, so a large catalog need
+/// not be in memory.
+pub struct UnknownNames<'f> {
+    file: &'f PromotionFile,
+    unmatched: BTreeSet<Name>,
+}
+
+impl<'f> UnknownNames<'f> {
+    pub fn of(file: &'f PromotionFile) -> Self {
+        let unmatched = file.promotions.iter().flat_map(names).map(key).collect();
+        UnknownNames { file, unmatched }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.unmatched.is_empty()
+    }
+
+    /// Crosses off the names that an item matches.
+    pub fn cross_off(&mut self, item: &CheckItem) {
+        let own = [
+            ("item", item.item.0.clone()),
+            ("department", item.department.0.clone()),
+        ];
+        let brand = item.brand.clone().map(|brand| ("brand", brand));
+        let attributes = item
+            .attributes
+            .iter()
+            .map(|(name, value)| attribute(name, value));
+        for name in own.into_iter().chain(brand).chain(attributes) {
+            self.unmatched.remove(&key(name));
+        }
+    }
+
+    pub fn findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for promotion in &self.file.promotions {
+            for (kind, name) in names(promotion) {
+                if self.unmatched.contains(&key((kind, name.clone()))) {
+                    let message = format!("the {kind} '{name}' is not in the catalog");
+                    findings.push(Finding::of(promotion, FindingKind::Impossible, message));
+                }
+            }
+        }
+        findings
+    }
+}
+
+fn key((kind, name): Name) -> Name {
+    match kind {
+        "department" => (kind, DepartmentId::from_name(&name).0),
+        _ => (kind, name),
+    }
+}
+
+fn attribute(name: &str, value: &str) -> Name {
+    ("attribute", format!("{name}={value}"))
+}
+
+fn names(promotion: &Promotion) -> BTreeSet<Name> {
+    let mut names = BTreeSet::new();
+    add_needs(&mut names, &promotion.needs);
+    for give in &promotion.gives {
+        add_needs(&mut names, &give.needs);
+        for selector in selectors(&give.what) {
+            add(&mut names, selector);
+        }
+        if let Gives::Prices(prices) = &give.what {
+            names.extend(prices.keys().map(|item| ("item", item.0.clone())));
+        }
+    }
+    let bought = promotion.who.bought.iter().flat_map(|(_, items)| items);
+    names.extend(bought.map(|item| ("item", item.0.clone())));
+    names
+}
+
+fn add_needs(names: &mut BTreeSet<Name>, needs: &[Requirement]) {
+    for need in needs {
+        add(names, &need.selector);
+        add_needs(names, &need.or);
+    }
+}
+
+fn add(names: &mut BTreeSet<Name>, selector: &Selector) {
+    names.extend(selector.items.iter().map(|item| ("item", item.0.clone())));
+    names.extend(
+        selector
+            .departments
+            .iter()
+            .map(|id| ("department", id.0.clone())),
+    );
+    names.extend(selector.brands.iter().map(|brand| ("brand", brand.clone())));
+    for (name, values) in &selector.attributes {
+        names.extend(values.iter().map(|value| attribute(name, value)));
+    }
+    if let Some(except) = &selector.except {
+        add(names, except);
+    }
+}

@@ -1,0 +1,138 @@
+//! Promotions that count across a customer's visits: stamp cards, allowances, and spending within a period.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::book::{Among, Compiled, goods};
+use crate::conditions::{Barrier, barrier};
+use crate::state::{Cell, State};
+use crate::{Basket, CompiledBook, Instant, Shopper};
+
+/// A month, quarter or year of the calendar.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Period {
+    months: i64,
+    /// 0 for the current one, 1 for the one before.
+    ago: i64,
+}
+
+impl Period {
+    /// The current periods come first.
+    pub(crate) const WORDS: [(&str, Period); 6] = [
+        ("month", Period { months: 1, ago: 0 }),
+        ("quarter", Period { months: 3, ago: 0 }),
+        ("year", Period { months: 12, ago: 0 }),
+        ("last-month", Period { months: 1, ago: 1 }),
+        ("last-quarter", Period { months: 3, ago: 1 }),
+        ("last-year", Period { months: 12, ago: 1 }),
+    ];
+
+    fn sum(self, customer: &Shopper, at: Instant, amount: impl Fn(&MonthlyTotals) -> i64) -> i64 {
+        let first = (month_number(at) / self.months - self.ago) * self.months;
+        let months = (first..first + self.months)
+            .filter_map(|month| customer.months.get(&month_name(month)));
+        months.map(amount).fold(0, i64::saturating_add).max(0)
+    }
+}
+
+/// A customer's purchases of one month, less returns, in minor units.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct MonthlyTotals {
+    pub spent_minor: i64,
+    /// The discount of each promotion that has an allowance.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub saved_minor: BTreeMap<String, i64>,
+}
+
+/// What a sale counts towards, so that it can be booked without the promotion file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct TrackedPromotions {
+    /// For each stamp card, the lines that earn one stamp per piece.
+    pub stamps: BTreeMap<String, BTreeSet<u32>>,
+    /// The promotions whose discounts come out of an allowance.
+    pub allowances: BTreeSet<String>,
+}
+
+/// The stamp cards and allowances that a basket counts towards.
+pub fn tracked(
+    book: &CompiledBook,
+    basket: &Basket,
+    customer: &Shopper,
+    at: Instant,
+) -> TrackedPromotions {
+    let mut tracked = TrackedPromotions::default();
+    if !book.is_limited() || customer.id.is_none() {
+        return tracked;
+    }
+    let state = State::new(book, basket, Among::Rivals);
+    for index in book.met_by_any(state.met(), Among::Rivals) {
+        let promotion = book.promotion(index);
+        let applies = || {
+            matches!(
+                barrier(promotion, basket, customer, at),
+                None | Some(Barrier::LimitReached)
+            )
+        };
+        if promotion.allowance.is_some() && applies() {
+            tracked.allowances.insert(promotion.id.0.clone());
+        }
+        if promotion.limits.stamp_card.is_some() && applies() {
+            let lines = promotion.stamped(&state).map(|cell| state.line(cell).line);
+            tracked
+                .stamps
+                .insert(promotion.id.0.clone(), lines.collect());
+        }
+    }
+    tracked
+}
+
+/// The month on the store's calendar, such as `2026-05`.
+pub fn month_of(at: Instant) -> String {
+    month_name(month_number(at))
+}
+
+fn month_number(at: Instant) -> i64 {
+    let (year, month, _) = at.day().date();
+    year * 12 + i64::from(month) - 1
+}
+
+fn month_name(number: i64) -> String {
+    format!("{:04}-{:02}", number / 12, number % 12 + 1)
+}
+
+impl Shopper {
+    pub(crate) fn spent_in(&self, period: Option<Period>, at: Instant) -> i64 {
+        period.map_or(self.spent_minor, |period| {
+            period.sum(self, at, |month| month.spent_minor)
+        })
+    }
+}
+
+impl Compiled {
+    /// In minor units; unlimited if it has no allowance.
+    pub fn allowance_left(&self, customer: &Shopper, at: Instant) -> i64 {
+        let Some((amount, period)) = self.allowance else {
+            return i64::MAX;
+        };
+        let saved = |month: &MonthlyTotals| month.saved_minor.get(&self.id.0).copied().unwrap_or(0);
+        (amount - period.sum(customer, at, saved)).max(0)
+    }
+
+    /// For a stamp card: the unredeemed stamps, with those of this basket, and how many fill a card.
+    pub fn stamps(&self, state: &State<'_>, customer: &Shopper) -> Option<(i64, i64)> {
+        let full = i64::from(self.limits.stamp_card?);
+        let before = customer.stamps.get(&self.id.0).copied().unwrap_or(0);
+        let redeemed = i64::from(customer.given.get(&self.id).copied().unwrap_or(0)) * full;
+        let now: i64 = self.stamped(state).map(|cell| cell.count).sum();
+        Some((before.saturating_add(now - redeemed), full))
+    }
+
+    fn stamped<'s>(&'s self, state: &'s State<'_>) -> impl Iterator<Item = &'s Cell> {
+        let selects = goods(&self.acts[0].what);
+        selects.flat_map(|select| state.selected(select))
+    }
+}

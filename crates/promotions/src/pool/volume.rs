@@ -1,0 +1,466 @@
+//! Volume discounts (`steps`) count only the units that no other offer takes.
+//!
+//! The pool is first solved as if every unit counted. That is an upper bound, and nearly always the answer.
+//! If a discount ends up with too few units, only the cells connected to it are solved again, by branch and
+//! bound: it either drops a step or is made to take enough units.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::{
+    Alone, Asked, Choice, Choices, Members, Plan, best_alone, combined_in, kinds, reached,
+    set_offers, unit_off,
+};
+use crate::book::{CompiledBook, What};
+use crate::solver::{self, Kind, Part, Place, Reward, Search, SetOffer, Shape, Work};
+use crate::state::State;
+
+/// The most searches in one region.
+const SEARCHES_MAX: u32 = 24;
+/// A region of up to this many cells is searched in full, and so is any region of a pool that took no more
+/// than `EASY_WORK_MAX`. Otherwise only the sets next to the discount are reconsidered, once.
+const REGION_CELLS_MAX: usize = 12;
+const EASY_WORK_MAX: u64 = 20_000;
+/// The most units that the search picks for a step.
+const PICKED_MAX: i64 = 100;
+
+/// A volume discount and the step that it is at.
+#[derive(Clone)]
+pub(super) struct Volume<'a> {
+    entrant: usize,
+    /// The steps that are still possible; the last is the current one.
+    steps: &'a [(u32, Reward)],
+    cells: Vec<usize>,
+    /// Whether it has no limit and adds up with nothing.
+    plain: bool,
+    claim: Claim,
+}
+
+/// How a discount is made to reach its step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Claim {
+    None,
+    /// No other offer gets any of its units.
+    All,
+    /// The search picks enough units, as a set that earns a bonus.
+    Enough,
+}
+
+impl Volume<'_> {
+    fn needed(&self) -> i64 {
+        self.steps.last().map_or(0, |(units, _)| i64::from(*units))
+    }
+
+    fn reward(&self) -> Reward {
+        reached(self.steps, i64::MAX)
+    }
+
+    fn step_down(&mut self) {
+        self.steps = &self.steps[..self.steps.len() - 1];
+    }
+
+    fn units(&self, state: &State<'_>) -> i64 {
+        self.cells.iter().map(|cell| state.cells[*cell].count).sum()
+    }
+}
+
+/// What stays the same while a pool is solved.
+pub(super) struct Pool<'a> {
+    pub book: &'a CompiledBook,
+    pub state: &'a State<'a>,
+    pub choices: &'a Choices,
+    /// The entrant of each offer.
+    pub owners: &'a [usize],
+}
+
+impl Pool<'_> {
+    /// Finds the volume discounts, and sets each to the highest step that can pay off.
+    pub fn volumes<'a>(&self, asked: &mut Asked<'a>) -> Vec<Volume<'a>> {
+        let mut volumes = Vec::new();
+        for (at, entrant) in asked.entrants.iter().enumerate() {
+            if !entrant.glance.stepped || asked.rewards[at] == Reward::Nothing {
+                continue;
+            }
+            let What::Unit { select, steps } = &entrant.act.what else {
+                continue;
+            };
+            let counts = |cell: &usize| {
+                let cell = &self.state.cells[*cell];
+                !cell.closed && entrant.takes(self.state, (select, 0), cell)
+            };
+            volumes.push(Volume {
+                entrant: at,
+                steps,
+                cells: (0..self.state.cells.len()).filter(counts).collect(),
+                plain: entrant.glance.one_act
+                    && !entrant.is_limited()
+                    && combined_in(self.book, entrant.compiled).is_none(),
+                claim: Claim::None,
+            });
+            asked.rewards[at] = Reward::Nothing;
+        }
+        for volume in &mut volumes {
+            while volume.needed() > 1 && !self.can_pay_off(asked, volume) {
+                volume.step_down();
+            }
+        }
+        set_rewards(asked, &volumes);
+        volumes.retain(|volume| volume.needed() > 1);
+        volumes
+    }
+
+    /// Whether some choice of enough units gets more from it than from their single discounts.
+    fn can_pay_off(&self, asked: &Asked<'_>, volume: &Volume<'_>) -> bool {
+        let mut missing = volume.needed();
+        if volume.units(self.state) < missing {
+            return false;
+        }
+        let gains = volume.cells.iter().map(|&cell| {
+            let own = self.off(asked, (volume.entrant, volume.reward()), cell);
+            (
+                own - self.alone(asked, self.choices, cell).sum(),
+                self.state.cells[cell].count,
+            )
+        });
+        let mut gains: Vec<(i64, i64)> = gains.collect();
+        gains.sort_unstable();
+        let mut sum = 0;
+        for (gain, count) in gains.into_iter().rev() {
+            let taken = if gain > 0 {
+                count
+            } else {
+                missing.clamp(0, count)
+            };
+            sum += gain * taken;
+            missing -= taken;
+        }
+        sum >= 0 || !volume.plain
+    }
+
+    fn off(&self, asked: &Asked<'_>, (at, reward): (usize, Reward), cell: usize) -> i64 {
+        let cell = &self.state.cells[cell];
+        unit_off(self.state, (&asked.entrants[at], reward), cell, cell.now)
+    }
+
+    pub fn alone(&self, asked: &Asked<'_>, choices: &Choices, cell: usize) -> Alone {
+        best_alone(self.book, self.state, asked, &choices.of(cell).alone, cell)
+    }
+
+    /// Whether a plan gives the discount but leaves it too few units.
+    fn is_short(&self, asked: &Asked<'_>, plan: &Plan, volume: &Volume<'_>) -> bool {
+        let promotion = asked.entrants[volume.entrant].promotion;
+        let own_sets = plan.sets.iter().filter(|set| set.entrant == volume.entrant);
+        let mut units = own_sets.count() as i64;
+        let mut given = units > 0;
+        let loose = plan.loose(self.state);
+        for &cell in &volume.cells {
+            let offs = plan.alone[cell].offs();
+            let own = offs.iter().any(|(other, _)| *other == promotion);
+            given |= own && loose[cell] > 0;
+            if own || offs.is_empty() {
+                units += loose[cell];
+            }
+        }
+        given && units < volume.needed()
+    }
+
+    fn first_short(&self, asked: &Asked<'_>, plan: &Plan, volumes: &[Volume<'_>]) -> Option<usize> {
+        volumes
+            .iter()
+            .position(|volume| self.is_short(asked, plan, volume))
+    }
+
+    /// Changes a plan until every discount in it has enough units. `spent` is the work that the plan took.
+    pub fn enforce(
+        &self,
+        asked: &mut Asked<'_>,
+        plan: &mut Plan,
+        mut volumes: Vec<Volume<'_>>,
+        (work, spent): (&mut Work, u64),
+    ) {
+        while let Some(short) = self.first_short(asked, plan, &volumes) {
+            let mut region = self.region(asked, plan, (&volumes, short), |_| true);
+            let cells = region.iter().filter(|inside| **inside).count();
+            let whole = cells <= REGION_CELLS_MAX || plan.proven && spent <= EASY_WORK_MAX;
+            if !whole {
+                let limited = |entrant: &super::Entrant<'_>| {
+                    entrant.times_max.is_some() || entrant.glance.capped
+                };
+                region = self.region(asked, plan, (&volumes, short), limited);
+            }
+            let inside: Vec<_> = volumes
+                .extract_if(.., |volume| region[volume.cells[0]])
+                .collect();
+            let bound = plan.value(self.state, asked);
+            let best = self.stepped_down(asked, plan.clone(), inside.clone());
+            let mut repair = Repair {
+                pool: self,
+                region,
+                bound,
+                best,
+                work,
+                searches_left: if whole { SEARCHES_MAX } else { 1 },
+                exact: whole,
+            };
+            if self.state.search == Search::Best {
+                repair.branch(asked, plan.clone(), inside);
+            } else {
+                repair.exact = false;
+            }
+            let proven = plan.proven && (repair.exact || repair.best.value >= bound);
+            set_rewards(asked, &repair.best.volumes);
+            *plan = Plan {
+                proven,
+                ..repair.best.plan
+            };
+        }
+    }
+
+    /// A valid answer without a search: discounts drop steps until they have enough units.
+    fn stepped_down<'v>(
+        &self,
+        asked: &mut Asked<'_>,
+        mut plan: Plan,
+        mut volumes: Vec<Volume<'v>>,
+    ) -> Answer<'v> {
+        while let Some(short) = self.first_short(asked, &plan, &volumes) {
+            let volume = &mut volumes[short];
+            volume.step_down();
+            asked.rewards[volume.entrant] = volume.reward();
+            plan.sets.retain(|set| set.entrant != volume.entrant);
+            for &cell in &volume.cells {
+                plan.alone[cell] = self.alone(asked, self.choices, cell);
+            }
+        }
+        Answer {
+            value: plan.value(self.state, asked),
+            plan,
+            volumes,
+        }
+    }
+
+    /// The cells connected to a discount through chosen sets, volume discounts, and the offers that `links`.
+    fn region(
+        &self,
+        asked: &Asked<'_>,
+        plan: &Plan,
+        (volumes, start): (&[Volume<'_>], usize),
+        links: impl Fn(&super::Entrant<'_>) -> bool,
+    ) -> Vec<bool> {
+        fn root(parents: &mut [usize], mut cell: usize) -> usize {
+            while parents[cell] != cell {
+                parents[cell] = parents[parents[cell]];
+                cell = parents[cell];
+            }
+            cell
+        }
+        let cells = 0..self.state.cells.len();
+        let mut parents: Vec<usize> = cells.clone().collect();
+        let mut join = |a, b| {
+            let a = root(&mut parents, a);
+            parents[a] = root(&mut parents, b);
+        };
+        let mut first = vec![None; self.owners.len()];
+        for cell in cells.clone() {
+            for place in self.choices.of(cell).places.iter() {
+                if links(&asked.entrants[self.owners[place.offer]]) {
+                    join(cell, *first[place.offer].get_or_insert(cell));
+                }
+            }
+        }
+        for set in &plan.sets {
+            set.units
+                .iter()
+                .for_each(|(cell, _)| join(*cell, set.units[0].0));
+        }
+        for volume in volumes {
+            volume
+                .cells
+                .iter()
+                .for_each(|cell| join(*cell, volume.cells[0]));
+        }
+        let start = root(&mut parents, volumes[start].cells[0]);
+        cells
+            .map(|cell| root(&mut parents, cell) == start)
+            .collect()
+    }
+}
+
+fn set_rewards(asked: &mut Asked<'_>, volumes: &[Volume<'_>]) {
+    for volume in volumes {
+        asked.rewards[volume.entrant] = volume.reward();
+    }
+}
+
+/// A plan in which every discount of the region has enough units.
+struct Answer<'v> {
+    value: i64,
+    plan: Plan,
+    volumes: Vec<Volume<'v>>,
+}
+
+/// The branch and bound over one region.
+struct Repair<'a, 'v> {
+    pool: &'a Pool<'a>,
+    /// By cell.
+    region: Vec<bool>,
+    /// The value of the plan in which every unit counts.
+    bound: i64,
+    best: Answer<'v>,
+    work: &'a mut Work,
+    searches_left: u32,
+    exact: bool,
+}
+
+impl<'v> Repair<'_, 'v> {
+    fn branch(&mut self, asked: &mut Asked<'_>, plan: Plan, volumes: Vec<Volume<'v>>) {
+        set_rewards(asked, &volumes);
+        let value = plan.value(self.pool.state, asked);
+        if value <= self.best.value {
+            return;
+        }
+        let Some(short) = self.pool.first_short(asked, &plan, &volumes) else {
+            self.best = Answer {
+                value,
+                plan,
+                volumes,
+            };
+            return;
+        };
+        // Even the bonus did not get it enough units, so no better plan does.
+        if volumes[short].claim != Claim::None {
+            return;
+        }
+        let (mut claimed, mut lower) = (volumes.clone(), volumes);
+        claimed[short].claim = self.claim(asked, &claimed[short]);
+        lower[short].step_down();
+        for volumes in [claimed, lower] {
+            if value <= self.best.value {
+                return;
+            }
+            if self.searches_left == 0 || self.work.left() == 0 {
+                self.exact = false;
+                return;
+            }
+            self.searches_left -= 1;
+            set_rewards(asked, &volumes);
+            let next = self.solve(asked, plan.clone(), &volumes);
+            self.branch(asked, next, volumes);
+        }
+    }
+
+    fn claim(&mut self, asked: &Asked<'_>, volume: &Volume<'_>) -> Claim {
+        let (state, reward) = (self.pool.state, volume.reward());
+        if volume.needed() == volume.units(state) {
+            return Claim::All;
+        }
+        if !volume.plain || volume.needed() > PICKED_MAX {
+            self.exact = false;
+            return Claim::All;
+        }
+        // The search knows nothing of weights and floors.
+        self.exact &= volume.cells.iter().all(|&cell| {
+            self.pool.off(asked, (volume.entrant, reward), cell)
+                == reward.off(state.cells[cell].now)
+        });
+        Claim::Enough
+    }
+
+    /// What the cells of the region can get under these claims. Offers for `Claim::Enough` follow all others.
+    fn choices(&self, asked: &Asked<'_>, volumes: &[Volume<'_>]) -> Choices {
+        let pool = self.pool;
+        let cells = (0..self.region.len()).filter(|cell| self.region[*cell]);
+        let mut own: BTreeMap<usize, Choice> = cells
+            .map(|cell| (cell, pool.choices.of(cell).clone()))
+            .collect();
+        let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
+        for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
+            for cell in &volume.cells {
+                let choice = own.entry(*cell).or_default();
+                choice.places = choice
+                    .places
+                    .iter()
+                    .copied()
+                    .chain([Place { offer, part: 0 }])
+                    .collect();
+            }
+        }
+        for volume in with(Claim::All) {
+            let side = |at: usize| {
+                let entrant = &asked.entrants[at];
+                combined_in(pool.book, entrant.compiled).ok_or(entrant.promotion)
+            };
+            let is_own = |place: &Place| pool.owners.get(place.offer) == Some(&volume.entrant);
+            for cell in &volume.cells {
+                let mut choice = pool.choices.of(*cell).clone();
+                choice.alone.retain(|at| side(*at) == side(volume.entrant));
+                choice.places = choice.places.iter().copied().filter(is_own).collect();
+                own.insert(*cell, choice);
+            }
+        }
+        let mut choices = Choices {
+            different: vec![Choice::default()],
+            of_cell: vec![0; self.region.len()],
+        };
+        for (cell, choice) in own {
+            choices.of_cell[cell] = choices.different.len();
+            choices.different.push(choice);
+        }
+        choices
+    }
+
+    /// Solves the region again and keeps the rest of the plan.
+    fn solve(&mut self, asked: &Asked<'_>, mut plan: Plan, volumes: &[Volume<'_>]) -> Plan {
+        let state = self.pool.state;
+        let choices = self.choices(asked, volumes);
+        for cell in (0..self.region.len()).filter(|cell| self.region[*cell]) {
+            plan.alone[cell] = self.pool.alone(asked, &choices, cell);
+        }
+        let (mut offers, mut owners) = set_offers(state, asked);
+        let (mut kinds, mut members) = kinds(state, &choices, &plan.alone);
+        // The bonus is an imaginary free unit, worth more than a better plan can lose by taking the set.
+        let bonus = (self.bound - self.best.value).max(0) + 1;
+        for volume in volumes
+            .iter()
+            .filter(|volume| volume.claim == Claim::Enough)
+        {
+            let at = kinds.partition_point(|kind| kind.value > bonus);
+            let title = kinds.iter().map(|kind| kind.title + 1).max().unwrap_or(0);
+            let places = [Place {
+                offer: offers.len(),
+                part: 1,
+            }]
+            .into();
+            kinds.insert(
+                at,
+                Kind {
+                    value: bonus,
+                    alone: 0,
+                    count: 1,
+                    title,
+                    places,
+                },
+            );
+            members.insert(at, Vec::new());
+            let parts = [
+                (volume.needed() as u32, volume.reward()),
+                (1, Reward::Amount(bonus)),
+            ];
+            let parts = parts.map(|(units, reward)| Part { units, reward }).into();
+            offers.push(SetOffer {
+                shape: Arc::new(Shape::Parts {
+                    parts,
+                    whole: Reward::Nothing,
+                }),
+                sets_max: None,
+                cap: None,
+            });
+            owners.push(volume.entrant);
+        }
+        let chosen = solver::choose(kinds, &offers, Search::Best, self.work);
+        self.exact &= chosen.proven;
+        plan.sets.retain(|set| !self.region[set.units[0].0]);
+        plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
+        plan
+    }
+}

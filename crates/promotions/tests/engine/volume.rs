@@ -1,0 +1,53 @@
+//! Volume discounts beside other offers, against trying every choice of their units.
+
+use promotions::workload::SplitMix;
+
+use crate::common::{basket, book, priced};
+
+#[test]
+fn r3_a_step_counts_only_its_own_units_and_the_result_is_the_best() {
+    let mut dice = SplitMix(3);
+    for _ in 0..150 {
+        let mut steps = |items| {
+            let (from, rate) = (2 + dice.roll(2), 10 + dice.roll(20));
+            format!(
+                "steps = [{{ units = {from}, percent_off = {rate} }}, {{ units = 4, percent_off = 30 }}]\nitems = {items}"
+            )
+        };
+        let all = [
+            steps("['a', 'b']"),
+            steps("['b', 'c']"),
+            format!("percent_off = {}\nitems = ['a']", 1 + dice.roll(40)),
+            format!(
+                "set = {{ price = {}, parts = [{{ items = ['a', 'b'] }}, {{ items = ['c'] }}] }}",
+                3 + dice.roll(8)
+            ),
+        ];
+        let all = [0, 1, 2, 3].map(|id| format!("p{id}: {}", all[id]));
+        let all = all.each_ref().map(String::as_str);
+        let units: Vec<String> = (0..7)
+            .map(|_| format!("{} 1 {}00", ["a", "b", "c"][dice.roll(3)], 3 + dice.roll(6)))
+            .collect();
+        let some = |mask: usize| {
+            let picked = (0..7).filter(|unit| mask >> unit & 1 == 1);
+            basket(&picked.map(|unit| units[unit].as_str()).collect::<Vec<_>>())
+        };
+        let [first, second, rest] = [&all[..1], &all[1..2], &all[2..]].map(|promotions| {
+            let book = book(promotions);
+            (0..128)
+                .map(|mask| priced(&book, &some(mask)).total().minor())
+                .collect::<Vec<_>>()
+        });
+        let splits =
+            (0..128_usize).flat_map(|a| (0..128).filter(move |b| a & b == 0).map(move |b| (a, b)));
+        let best = splits
+            .map(|(a, b)| first[a] + second[b] + rest[127 - a - b])
+            .max();
+        let pricing = priced(&book(&all), &some(127));
+        assert_eq!(
+            (Some(pricing.total().minor()), pricing.proven),
+            (best, true),
+            "{all:?} {units:?}"
+        );
+    }
+}

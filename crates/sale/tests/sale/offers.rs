@@ -1,0 +1,190 @@
+//! Promotions as shops write them, rung up at a register.
+
+use money::Currency;
+use promotions::{CompiledBook, PromotionFile};
+use sale::Receipt;
+use testkit::sums::assert_adds_up;
+
+use crate::shop::{Lane, usd};
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// Books and yogurt cost 10.00 with no tax added; milk costs 5.00 plus 8%.
+fn shop(promotions: &[&str]) -> Lane {
+    let mut text = "schema = 1\n".to_owned();
+    for (id, keys) in promotions.iter().enumerate() {
+        text += &format!(
+            "[[promotion]]\nid = 'p{id}'\nname = 'P'\n{}\n",
+            keys.replace("; ", "\n")
+        );
+    }
+    let mut lane = Lane::after("in 102 1111");
+    lane.promotions =
+        CompiledBook::compile(&PromotionFile::parse(&text).unwrap(), Currency::USD).unwrap();
+    for item in &mut lane.books.items {
+        item.earlier_prices.clear();
+        item.price = usd(if item.id.0 == "milk" { 500 } else { 1000 });
+    }
+    lane
+}
+
+fn receipt(lane: &Lane) -> &Receipt {
+    lane.register.last_receipt.as_ref().unwrap()
+}
+
+#[track_caller]
+fn pays(lane: &mut Lane, commands: &str, cents: i64) {
+    lane.all(&format!("{commands} / cash"));
+    assert_adds_up(&receipt(lane).totals);
+    assert_eq!(receipt(lane).totals.total.minor(), cents, "{commands}");
+}
+
+#[test]
+fn r1_a_department_is_understood_by_its_name() {
+    pays(
+        &mut shop(&["percent_off = 10; everything = true; except.departments = ['Grocery']"]),
+        "scan book",
+        1000,
+    );
+}
+
+#[test]
+fn r4_full_price_leaves_out_what_is_on_offer() {
+    let lane = &mut shop(&[
+        "percent_off = 10; everything = true; full_price = true",
+        "percent_off = 5; items = ['book']",
+    ]);
+    pays(lane, "scan book / scan yogurt", 1850);
+}
+
+#[test]
+fn r5_one_coupon_is_for_one_piece() {
+    let lane = &mut shop(&["amount_off = 0.75; items = ['book']; coupon = 'C'"]);
+    pays(lane, "scan book x 20 / scan C", 19_925);
+    pays(lane, "scan book x 2 / scan C:1 / scan C:2 / scan C:3", 1850);
+    assert_eq!(receipt(lane).detail.coupons_used.len(), 2);
+}
+
+#[test]
+fn m16_tax_is_due_on_the_price_before_a_manufacturers_coupon() {
+    let coupon = "amount_off = 1; items = ['milk']; coupon = '0614141-123456'";
+    let sale = "scan 4006381333931 / scan (8112)0106141411234560000001";
+    let lane = &mut shop(&[coupon]);
+    pays(lane, sale, 440);
+    pays(lane, "scan 4006381333931 x 2 / coupon 0614141-123456", 980);
+    pays(lane, "return 3-000002 1 x 1", -440);
+    pays(lane, "return 3-000002 1 x 1", -540);
+    pays(
+        &mut shop(&[&format!("{coupon}; funded_by = 'store'")]),
+        sale,
+        432,
+    );
+    let lane = &mut shop(&[coupon]);
+    lane.books.settings.manufacturer_coupons_reduce_tax = true;
+    pays(lane, sale, 432);
+}
+
+#[test]
+fn m24_returned_goods_earn_nothing() {
+    let lane = &mut shop(&["total_percent_off = 5; who = { spent = 100, spent_in = 'month' }"]);
+    pays(lane, "customer 700 / scan book x 10", 10_000);
+    pays(lane, "customer 700 / scan yogurt", 950);
+    pays(
+        lane,
+        "customer 700 / scan yogurt / return 3-000001 1 x 5",
+        -4000,
+    );
+    pays(lane, "customer 700 / scan yogurt", 1000);
+}
+
+#[test]
+fn r12_prorated_means_the_same_as_in_the_guide() {
+    let lane = &mut shop(&[
+        "set.parts = [{ units = 2, items = ['book'] }, { items = ['yogurt'], percent_off = 10 }]",
+    ]);
+    pays(lane, "scan book x 5 / scan yogurt x 3", 7800);
+    pays(lane, "return 3-000001 1 x 1", -967);
+}
+
+#[test]
+fn r9_a_stamp_card_fills_again_and_again() {
+    let lane = &mut shop(&["percent_off = 100; items = ['book']; stamp_card = 3"]);
+    for cents in [2000, 1000, 1000, 2000] {
+        pays(lane, "customer 700 / scan book x 2", cents);
+    }
+    pays(lane, "return 3-000004 1", -2000);
+    pays(lane, "customer 700 / scan book x 2", 2000);
+}
+
+#[test]
+fn r9_an_allowance_runs_out_and_is_freed_by_returns() {
+    let lane = &mut shop(&[
+        "percent_off = 20; everything = true; allowance = { amount = 3, per = 'year' }",
+    ]);
+    for cents in [800, 900, 1000] {
+        pays(lane, "customer 700 / scan book", cents);
+    }
+    pays(lane, "scan book", 1000);
+    pays(lane, "return 3-000002 1", -900);
+    pays(lane, "customer 700 / scan book", 900);
+}
+
+#[test]
+fn r9_a_limit_covers_all_items_of_a_same_item_offer() {
+    let lane = &mut shop(&[
+        "cheapest.of = 2; departments = ['grocery']; same_item = true; limit.basket = 1",
+    ]);
+    pays(lane, "scan book / scan yogurt", 2000);
+    pays(lane, "scan book x 2 / scan yogurt x 2", 3000);
+}
+
+#[test]
+fn r9_printed_coupons_cannot_be_guessed_and_expire() {
+    let lane = &mut shop(&[
+        "next_coupon = { code = 'B', per_spend = 50, valid_days = 14 }",
+        "total_amount_off = 5; coupon = 'B'",
+    ]);
+    pays(lane, "scan book x 15", 15_000);
+    let printed = receipt(lane).detail.coupons_printed.iter();
+    let codes: Vec<String> = printed.map(|coupon| coupon.handed().to_string()).collect();
+    assert_eq!(codes.len(), 3);
+    let refused = |lane: &mut Lane, code: &str, why: &str| {
+        let said = lane
+            .submit(&format!("scan {code}"))
+            .unwrap_err()
+            .to_string();
+        assert!(said.contains(why), "{code}: {said}");
+    };
+    for guess in ["B", "B:3-000001", "B:3-000001-AAAAAAAA"] {
+        refused(lane, guess, "no record");
+    }
+    pays(lane, "return 3-000001 1 x 1", -1000);
+    refused(lane, &codes[2], "were returned");
+    lane.now.unix_ms += 14 * DAY_MS;
+    pays(lane, &format!("scan book / scan {}", codes[0]), 500);
+    refused(lane, &codes[0], "3-000003");
+    lane.now.unix_ms += DAY_MS;
+    refused(lane, &codes[1], "valid until");
+}
+
+#[test]
+fn r9_a_gift_adds_itself_while_it_is_earned() {
+    let lane = &mut shop(&[
+        "percent_off = 100; items = ['yogurt']; add_gift = true; needs = [{ units = 2, items = ['book'] }]",
+    ]);
+    for (commands, cents, gifts) in [
+        ("scan book", 1000, 0),
+        ("scan book x 2 / scan book", 3000, 1),
+        ("scan book x 2 / line 1 x 1", 1000, 0),
+        ("scan book x 2 / line 1 x 1 / scan book", 2000, 1),
+        ("scan book x 2 / scan yogurt", 2000, 1),
+        ("scan book x 2 / void 2 / scan book", 3000, 0),
+    ] {
+        pays(lane, commands, cents);
+        let lines = receipt(lane)
+            .lines
+            .iter()
+            .filter(|line| line.item.0 == "yogurt");
+        assert_eq!(lines.count(), gifts, "{commands}");
+    }
+}
