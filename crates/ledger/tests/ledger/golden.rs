@@ -72,6 +72,11 @@ fn all_commands() -> Vec<Proposal> {
             records: records(),
         },
         Proposal::HqCursor { cursor: 300 },
+        Proposal::Credential {
+            author: by(),
+            holder: ledger::CredentialHolder::Program("web shop".to_owned()),
+            credential: Some(ledger::Credential::new("sample", [].into())),
+        },
         Proposal::Retire {
             lane: lane('b'),
             why: LeftWhy::Replaced { by: lane('c') },

@@ -866,6 +866,10 @@ pub fn facts() -> Vec<Fact> {
     let mut facts = vec![
         started,
         Fact::LaneClosed,
+        Fact::Audit {
+            by: "102".to_owned(),
+            action: ledger::AuditAction::ViewedCustomers(vec!["700".into()]),
+        },
         Fact::SellingResumed {
             reason: "the disk was full".to_owned(),
             since_ms: 1_795_773_500_000,
