@@ -410,9 +410,15 @@ impl Rules<'_, '_> {
             return refused(reason);
         }
         let version = BookVersion(self.count(BOOK)?);
+        // New items are counted once for all: an import has hundreds in one change.
+        let mut new_items = 0;
         for record in records {
-            self.record(record, version)?;
+            match record {
+                Record::Item(item) => new_items += self.item(item, version)?,
+                other => self.record(other, version)?,
+            }
         }
+        self.count_items(new_items)?;
         Ok(Outcome::Changed { version })
     }
 
@@ -422,7 +428,9 @@ impl Rules<'_, '_> {
         version: BookVersion,
     ) -> Result<(), TableError> {
         match record {
-            Record::Item(item) => self.item(item, version),
+            Record::Item(item) => self
+                .item(item, version)
+                .and_then(|new| self.count_items(new)),
             Record::Department(d) => self.put(Table::Department, d.id.0.as_bytes(), d),
             Record::Tax(tax) => self.put(Table::Tax, tax.id.0.as_bytes(), tax),
             Record::Employee(e) => self.put(Table::Employee, e.id.0.as_bytes(), e),
@@ -486,7 +494,15 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn item(&mut self, new: &Item, version: BookVersion) -> Result<(), TableError> {
+    fn count_items(&mut self, new: u64) -> Result<(), TableError> {
+        match new {
+            0 => Ok(()),
+            new => self.put(Table::Meta, ITEMS, &(counter(self.tables, ITEMS)? + new)),
+        }
+    }
+
+    /// Answers 1 for an item that the store did not have, otherwise 0.
+    fn item(&mut self, new: &Item, version: BookVersion) -> Result<u64, TableError> {
         let key = new.id.0.as_bytes();
         let old: Option<Item> = row(self.tables, Table::Item, key)?;
         let mut item = new.clone();
@@ -508,14 +524,13 @@ impl Rules<'_, '_> {
             for code in old.codes.iter().filter(|code| !new.codes.contains(code)) {
                 self.free_code(code, &old.id)?;
             }
-        } else {
-            self.count(ITEMS)?;
         }
         let own_number = ItemCode::Internal(new.id.0.clone());
         for code in new.codes.iter().chain([&own_number]) {
             self.claim_code(code, &new.id)?;
         }
-        self.put(Table::Item, key, &item)
+        self.put(Table::Item, key, &item)?;
+        Ok(old.is_none().into())
     }
 
     fn free_code(&mut self, code: &ItemCode, item: &ItemId) -> Result<(), TableError> {
