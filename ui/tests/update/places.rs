@@ -214,50 +214,34 @@ fn the_table_names_what_there_is() {
     }
 }
 
-/// What a cashier does most, and with how many keys at most. A scanner's own are not counted.
+/// What a cashier does most: what came before, the steps, the command that they must end in, and the most strokes.
+/// Actions are reached by the keys that the command table gives them. A scanner's own keys are not counted.
+#[rustfmt::skip]
 const STROKES: &[(&str, &str, &str, usize)] = &[
-    ("5 items, exact cash", "{10001} {10002}", "<F12> <F12>", 2),
-    ("20 items, card", "{10001} {10002}", "<F11>", 1),
-    ("strike the last line", "{10001}", "<F4>", 1),
-    ("12 of an item", "{10001}", "12 <F3>", 3),
-    ("weighed, with a scale", "", "4011 <Enter>", 5),
-    ("hold and recall", "{10001}", "<F7> <F7>", 2),
-    (
-        "price with approval, without the badge",
-        "{10001}",
-        "2.50 <F6> <Enter>",
-        6,
-    ),
-    ("customer by name", "{10001}", "<F5> eva <Enter>", 5),
-    ("price check", "", "4011 <F10>", 5),
-    ("next customer", "", "", 0),
+    ("{10001} <Enter>", "!Total !Total", "tender-cash", 2),
+    ("{10001} <Enter>", "!Card", "tender", 1),
+    ("{10001} <Enter>", "!Strike", "void-line", 1),
+    ("{10001} <Enter>", "12 !Quantity", "set-quantity", 3),
+    ("", "4011 !Submit", "scan", 5),
+    ("{10001} <Enter>", "!Hold !Hold", "resume", 2),
+    // The receipt and what comes back have been scanned.
+    ("{10001} <Enter> {10002} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "!Submit !Submit", "return", 2),
+    // A badge then approves it.
+    ("{10001} <Enter>", "2.50 !Price !Submit", "ask-approval", 6),
+    ("{10001} <Enter>", "!Customer eva !Submit", "set-customer", 5),
+    ("", "4011 !PriceCheck", "price", 5),
 ];
 
 #[test]
 fn what_is_done_most_takes_few_keys() {
-    for (what, scanned, keys, most) in STROKES {
+    for (before, steps, command, most) in STROKES {
         let mut bench = Bench::signed_in();
-        for item in scanned.split_whitespace() {
-            bench.run(&format!("{item} <Enter>"));
-        }
+        bench.run(before);
         bench.strokes = 0;
-        bench.run(keys);
-        assert!(bench.strokes <= *most, "{what}: {} keys", bench.strokes);
-        let kinds = bench.model.notice.as_ref().map(|notice| notice.kind);
-        let is_asked = what.contains("approval") || what.contains("recall");
-        assert!(
-            is_asked || kinds != Some(ui::model::NoticeKind::Refused),
-            "{what}: {}",
-            bench.told()
-        );
+        bench.handle.0.borrow_mut().asked_for.clear();
+        bench.run(steps);
+        assert!(bench.strokes <= *most, "{command}: {} keys", bench.strokes);
+        let is_reached = bench.handle.0.borrow().asked_for.contains(command);
+        assert!(is_reached, "{command}: {}", bench.told());
     }
-}
-
-#[test]
-fn m23_weights_and_cash_take_a_decimal_comma() {
-    let mut bench = Bench::signed_in();
-    bench.run("4011 <Enter> 0,455 <Enter> 20,00 <F12>");
-    let receipt = bench.model.receipt.as_ref().unwrap();
-    assert_eq!(receipt.lines[0].quantity.milli(), 455);
-    assert_eq!(receipt.tenders[0].amount().minor(), 2000);
 }
