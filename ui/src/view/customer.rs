@@ -93,6 +93,10 @@ fn goods(c: &mut Canvas<'_>, rect: Rect) {
         cost(newest.number),
         38.0,
     );
+    nearest_offer(c, rect, &view);
+}
+
+fn nearest_offer(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     if let Some(hint) = view.hints.first() {
         let place = rect.with_min_y(rect.bottom() - 66.0);
         c.fill(place, theme::RADIUS, c.look.money_wash);

@@ -185,6 +185,20 @@ fn records() -> Vec<Record> {
             self_checkout_lanes: [4].into(),
             ..Settings::default()
         }),
+        Record::Stock {
+            item: "4011".into(),
+            milli: 2_500,
+        },
+        Record::SomeSettings("tips = true".to_owned()),
+        catalog::Import::new(
+            &b"item_id,price\n4011,0.79"[..],
+            None,
+            money::Currency::USD,
+            Box::new(str::to_owned),
+        )
+        .next_row()
+        .unwrap()
+        .unwrap(),
         Record::Recall(Recall {
             item: "1".into(),
             all_lots: false,
