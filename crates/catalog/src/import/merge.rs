@@ -429,6 +429,12 @@ pub fn merge_settings(
 ) -> Result<(Settings, ImportSummary), serde_json::Error> {
     fn merge(old: &mut Value, named: serde_json::Map<String, Value>) {
         for (name, value) in named {
+            // A card brand may be spelled otherwise than before.
+            if let Some(old) = old.as_object_mut() {
+                old.retain(|other, _| {
+                    *other == name || crate::plain_brand(other) != crate::plain_brand(&name)
+                });
+            }
             match value {
                 Value::Object(table) if table.is_empty() => {
                     _ = old.as_object_mut().map(|old| old.remove(&name))
