@@ -169,20 +169,8 @@ impl Merger {
         Ok(records)
     }
 
-    fn item(
-        &mut self,
-        patch: &mut RowPatch,
-        old: Option<&Item>,
-        store: Store<'_>,
-    ) -> Result<Vec<Record>, Problems> {
-        if !patch.has("description") && !patch.has("product_type") {
-            return Err(patch
-                .problem(
-                    "item_id",
-                    "the store has no such item, and a new one needs a description",
-                )
-                .into());
-        }
+    /// Fills in what a row of items leaves open, and notes it.
+    fn complete(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
         if !patch.has("department") {
             patch.set("department", OTHER_DEPARTMENT);
         }
@@ -208,6 +196,24 @@ impl Merger {
                 "Contains alcohol and is sold without an age check: add a column age_min",
             );
         }
+        Ok(())
+    }
+
+    fn item(
+        &mut self,
+        patch: &mut RowPatch,
+        old: Option<&Item>,
+        store: Store<'_>,
+    ) -> Result<Vec<Record>, Problems> {
+        if !patch.has("description") && !patch.has("product_type") {
+            return Err(patch
+                .problem(
+                    "item_id",
+                    "the store has no such item, and a new one needs a description",
+                )
+                .into());
+        }
+        self.complete(patch)?;
         let stock = stock_milli(patch)?;
         let new_tax = match store {
             Some(_) => self.name_tax(patch, old)?,

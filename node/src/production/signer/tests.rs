@@ -75,10 +75,14 @@ async fn done(lane: &RunningLane, command: Command) {
 
 /// Rings up an item, pays, and gives the number of the receipt.
 async fn sell(lane: &RunningLane) -> String {
-    let items = sample::items(sample::text_of("items").as_bytes());
-    let mut items = items.into_iter();
-    let plain = items.find(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
-    let code = plain.expect("an item that is sold by the piece").id.0;
+    // Found once: reading the sample is no part of the sale that is timed.
+    static CODE: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| {
+        let items = sample::items(sample::text_of("items").as_bytes());
+        let mut items = items.into_iter();
+        let plain = items.find(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
+        plain.expect("an item that is sold by the piece").id.0
+    });
+    let code = CODE.clone();
     let quantity = None;
     done(lane, Command::Scan { code, quantity }).await;
     done(lane, Command::TenderCash { amount: None }).await;

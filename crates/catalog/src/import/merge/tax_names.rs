@@ -18,13 +18,7 @@ impl Merger {
         old: Option<&Item>,
     ) -> Result<Option<TaxCategory>, ImportProblem> {
         if !patch.has("tax") {
-            let usual = self.usual_tax().filter(|_| patch.is_foreign);
-            let note = usual.as_ref().map_or(
-                "The file has no tax column: new items are sold without tax".to_owned(),
-                |id| format!("The file has no tax column: new items get the tax {id}"),
-            );
-            self.note(patch.row, &note);
-            patch.set("tax", usual.unwrap_or_default());
+            self.assume_tax(patch);
             return Ok(None);
         }
         let text = patch.text("tax")?.to_owned();
@@ -62,11 +56,7 @@ impl Merger {
         let new = match rate {
             _ if is_known => None,
             Some(rate) => {
-                let like = self.taxes.iter().find(|tax| tax.rate != Rate::ZERO);
-                let included = like
-                    .map_or(!matches!(patch.currency.code(), "USD" | "CAD"), |tax| {
-                        tax.included
-                    });
+                let included = self.includes_tax(patch);
                 Some(TaxCategory {
                     id: TaxId(id.clone()),
                     name: text.replace(';', " + "),
@@ -88,6 +78,24 @@ impl Merger {
         };
         patch.set("tax", id);
         Ok(new)
+    }
+
+    fn assume_tax(&mut self, patch: &mut RowPatch) {
+        let usual = self.usual_tax().filter(|_| patch.is_foreign);
+        let note = usual.as_ref().map_or(
+            "The file has no tax column: new items are sold without tax".to_owned(),
+            |id| format!("The file has no tax column: new items get the tax {id}"),
+        );
+        self.note(patch.row, &note);
+        patch.set("tax", usual.unwrap_or_default());
+    }
+
+    /// Like the store's other taxes, or else as is usual with its currency.
+    fn includes_tax(&self, patch: &RowPatch) -> bool {
+        let like = self.taxes.iter().find(|tax| tax.rate != Rate::ZERO);
+        like.map_or(!matches!(patch.currency.code(), "USD" | "CAD"), |tax| {
+            tax.included
+        })
     }
 
     /// The store's standard tax, or its only one.
