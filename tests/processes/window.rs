@@ -202,13 +202,21 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     screen.xdotool(&["key", "F11"]);
     wait("the card sale by keys", &|view| view.register.receipts == 2);
 
+    // A screen that has only just appeared ignores touches, and on a busy machine it appears late.
+    let touch_until = |places: &[[u32; 2]], is_so: &dyn Fn(&LaneView) -> bool| {
+        let mut tries = (0..15).map(|_| {
+            places.iter().for_each(|place| screen.touch(*place));
+            runtime.block_on(async {
+                tokio::time::timeout(PAUSE * 8, shown(&folder, "it", is_so)).await
+            })
+        });
+        assert!(tries.any(|shown| shown.is_ok()), "{places:?} did nothing");
+    };
     for (sales, money) in [(3, EXACT_CASH), (4, CARD)] {
-        screen.touch(NEXT_CUSTOMER);
-        screen.touch(SECOND_TILE);
-        let has_line = |view: &LaneView| view.register.cart.is_some();
-        wait("the touched goods", &has_line);
-        screen.touch(money);
-        wait("the sale by touch", &|view| view.register.receipts == sales);
+        touch_until(&[NEXT_CUSTOMER, SECOND_TILE], &|view| {
+            view.register.cart.is_some()
+        });
+        touch_until(&[money], &|view| view.register.receipts == sales);
     }
     stop(&mut process);
 }

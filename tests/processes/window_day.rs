@@ -6,6 +6,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
@@ -171,22 +172,27 @@ fn play(screen: &mut Screen, step: &str) {
     screen.run_steps(2);
 }
 
+/// Declines the first card, loses its answer to the second, and falls silent with the fourth.
+fn troubled_terminal() -> Simulator {
+    static CARDS: AtomicUsize = AtomicUsize::new(0);
+    let terminal = Simulator::start(
+        0,
+        Box::new(|_| match CARDS.fetch_add(1, Ordering::SeqCst) {
+            0 => Behaviour::Decline,
+            1 | 3 => Behaviour::DropAfter,
+            _ => Behaviour::Approve,
+        }),
+    )
+    .expect("a free port");
+    terminal.set_losing(Box::new(|| CARDS.load(Ordering::SeqCst) > 3));
+    terminal
+}
+
 #[test]
 fn every_path_works_on_real_lanes() {
     let runtime = runtime();
     let mut store = runtime.block_on(Store::start(2, false));
-    let mut cards = [
-        Behaviour::Decline,
-        Behaviour::DropAfter,
-        Behaviour::Approve,
-        Behaviour::DropAfter,
-    ]
-    .into_iter();
-    let terminal = Simulator::start(
-        0,
-        Box::new(move |_| cards.next().unwrap_or(Behaviour::Approve)),
-    )
-    .expect("a free port");
+    let terminal = troubled_terminal();
     let (terminal_at, papers) = (
         format!("POI-1@{}", terminal.address()),
         store.folder.path().join("papers.txt"),
@@ -233,10 +239,7 @@ fn every_path_works_on_real_lanes() {
                     note_codes(&screens[lane - 1], &mut codes);
                 }
             }
-            ("terminal", _) => {
-                let is_deaf = steps == "deaf";
-                terminal.set_losing(Box::new(move || is_deaf));
-            }
+            ("terminal", _) => terminal.set_losing(Box::new(|| false)),
             ("elsewhere", _) => steps
                 .split(", ")
                 .for_each(|name| assert!(untried.remove(name))),
