@@ -85,6 +85,23 @@ impl Cost {
         }
         let part = |amount: i128| amount * before / whole - amount * after / whole;
         let paid = Cost::of_sale(source, total);
+        if !total.units.is_empty() {
+            // Pieces that cost differently come back cheapest first, each with its share of the tax.
+            let mut pieces: Vec<i128> = total
+                .units
+                .iter()
+                .flat_map(|units| vec![minor(units.paid); units.count as usize])
+                .collect();
+            pieces.sort_unstable();
+            let net = |milli: i128| pieces.iter().take((milli / 1000) as usize).sum::<i128>();
+            let tax = |milli: i128| paid.tax * net(milli) / net(whole).max(1);
+            return (net(whole) == paid.extended - paid.discount).then(|| Cost {
+                extended: part(paid.extended),
+                discount: part(paid.extended) - (net(before) - net(after)),
+                deposit: part(paid.deposit),
+                tax: tax(before) - tax(after),
+            });
+        }
         // Each promotion is shared out by itself.
         let discounts = total.promotions.iter().map(|p| part(minor(p.amount)));
         Some(Cost {

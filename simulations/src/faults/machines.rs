@@ -45,7 +45,9 @@ impl Driver {
         links
             .iter()
             .for_each(|(from, to)| self.store.fabric.mend(from, to));
-        slot.clock.was_suspended(begun.elapsed());
+        // Another fault may have let a process run meanwhile, and its monotonic clock must not go back.
+        slot.clock
+            .was_suspended(begun.elapsed().min(slot.frozen_for()));
         slot.clock.jump(off_ms);
         self.store.thaw(&slot);
         self.store.announce_again();

@@ -213,6 +213,13 @@ impl Slot {
         self.state().frozen_at.is_some()
     }
 
+    /// How long the process has been standing still.
+    pub fn frozen_for(&self) -> Duration {
+        self.state()
+            .frozen_at
+            .map_or(Duration::ZERO, |at| at.elapsed())
+    }
+
     /// Whether the lane may refuse to sell now: its disk is bad, or was a moment ago. A process that
     /// stood still meanwhile has yet to notice that its disk is good again.
     pub fn may_be_stopped(&self) -> bool {
