@@ -388,6 +388,10 @@ fn fill_in(model: &mut Model, value: String) {
     }
     match form.purpose.given(&form.values, language) {
         Some(FormResult::Commands(commands)) => {
+            // Nobody can be erased while they are on the sale.
+            if matches!(form.purpose, Purpose::EraseCustomer { .. }) {
+                send(model, Command::UnsetCustomer);
+            }
             for command in commands {
                 send(model, command);
             }

@@ -248,7 +248,10 @@ impl<'a> Canvas<'a> {
 
     /// By how many points what is in a rectangle was pulled down.
     pub fn pulled(&self, rect: Rect) -> f32 {
-        let id = self.ui.scope_id().with("pulled");
+        let id = self
+            .ui
+            .scope_id()
+            .with(("pulled", rect.min.x.to_bits(), rect.min.y.to_bits()));
         let response = self.ui.interact(rect, id, Sense::DRAG);
         let wheel = match response.hovered() {
             true => self.ui.input(|input| input.smooth_scroll_delta().y),
