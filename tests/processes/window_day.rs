@@ -256,3 +256,25 @@ fn every_path_works_on_real_lanes() {
     assert!(untried.is_empty(), "never carried out: {untried:?}");
     store.assert_verified();
 }
+
+#[test]
+fn the_first_run_ends_when_staff_are_imported() {
+    let (runtime, here) = (runtime(), tempfile::tempdir().expect("a folder"));
+    let folder = here.path().join("lane");
+    assert!(
+        crate::common::run(&["store", "create", text(&folder)])
+            .status
+            .success()
+    );
+    let lane = runtime.block_on(Lane::start(&folder));
+    runtime.block_on(lane.wait("it serves windows", |status| {
+        status.is_leader && folder.join("window.json").exists()
+    }));
+    let mut screen = screen(&lane, &Succeeded::default());
+    wait_for(&mut screen, "Welcome");
+    let staff = demo::sample::text_of("employees").into();
+    runtime
+        .block_on(lane.client.import(None, staff, &mut |_| ()))
+        .expect("an import");
+    wait_for(&mut screen, "Sign in");
+}

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use api::{CommandRequest, Problem, Query, QueryReply, Ticket, Update};
@@ -27,6 +28,8 @@ pub struct WindowServer {
 
 struct Host {
     args: LaneArgs,
+    /// A window has sent its answers of the first run, and the reply to them ends it.
+    was_asked_to_begin: AtomicBool,
     lane: watch::Sender<Option<Lane>>,
     /// Locked while a lane begins, so that it begins once.
     running: Mutex<Option<RunningLane>>,
@@ -37,6 +40,7 @@ impl WindowServer {
     pub async fn start(args: &LaneArgs, running: Option<RunningLane>) -> WindowServer {
         let host = Arc::new(Host {
             args: args.clone(),
+            was_asked_to_begin: AtomicBool::new(false),
             lane: watch::Sender::new(running.as_ref().map(|running| running.lane.clone())),
             running: Mutex::new(running),
         });
@@ -108,7 +112,8 @@ impl Host {
         mut outbox: UnboundedReceiver<Update>,
     ) -> io::Result<()> {
         let mut begun = self.lane.subscribe();
-        if let Some(first) = first_run::needed(self.lane().ok().as_ref()) {
+        let mut first = first_run::needed(self.lane().ok().as_ref());
+        if let Some(first) = first {
             writer.send(&Update::FirstRun(first)).await?;
         }
         let lane = loop {
@@ -136,6 +141,14 @@ impl Host {
             if view.has_changed().unwrap_or(false) {
                 let now = Arc::clone(&view.borrow_and_update());
                 writer.send(&Update::View(now)).await?;
+            }
+            // Staff may also come by an import, as in the demo. Then there is nothing left to ask.
+            let has_ended = first
+                .take_if(|_| first_run::needed(Some(&lane)).is_none())
+                .is_some();
+            if has_ended && !self.was_asked_to_begin.load(Ordering::SeqCst) {
+                let reply = Ok(QueryReply::Joined);
+                writer.send(&Update::Reply { ticket: 0, reply }).await?;
             }
             if let Some(update) = update {
                 writer.send(&update).await?;
@@ -181,6 +194,7 @@ impl Host {
     }
 
     async fn begin(&self, query: Query) -> anyhow::Result<QueryReply> {
+        self.was_asked_to_begin.store(true, Ordering::SeqCst);
         let mut running = self.running.lock().await;
         let lane = match self.lane() {
             Ok(lane) => lane,
