@@ -80,6 +80,11 @@ enum Command {
     Badge(BadgeArgs),
     /// Issue or revoke a token, with which a program imports or invites.
     Token(TokenArgs),
+    /// Make numbers for new gift cards that cannot be guessed. A card is worth nothing until it is sold.
+    GiftCards {
+        /// How many.
+        count: u16,
+    },
     /// Go on with one lane after most of the lanes were lost for good. Shows what is missing first.
     Recover(RecoverArgs),
     /// Run a head office, or publish at one.
@@ -133,6 +138,7 @@ pub fn run() -> ExitCode {
         Command::Invite { dir, author } => commands::invite::run(&dir, &author),
         Command::Badge(args) => commands::access::badge(&args),
         Command::Token(args) => commands::access::token(&args),
+        Command::GiftCards { count } => Ok(commands::gift_cards::run(count)),
         Command::Join(args) => commands::join::run(args),
         Command::Lane(args) => commands::lane::run(&args, json),
         Command::Window(args) => commands::window::run(&args, json),

@@ -35,10 +35,12 @@ fn a_sale_put_aside_on_one_lane_goes_on_another() {
         let path = format!("/v1/slips/{slip}?format=text");
         let paper = first.client.paper(&path).await.expect("a slip");
         assert!(paper.contains("NOT A RECEIPT"), "{paper}");
-        assert!(paper.contains(&format!("*{slip}*")), "{paper}");
+        let barcode = open.slip_barcode(slip);
+        assert!(paper.contains(&format!("*{barcode}*")), "{paper}");
         first.wait_shared().await;
         second.wait_applied(first).await;
-        let resumed = second.done(scan(slip)).await;
+        assert!(second.try_do(scan(slip)).await.is_err());
+        let resumed = second.done(scan(&barcode)).await;
         let expected = |event: &Event| matches!(event, Event::Resumed { open: o, .. } if o == open);
         assert!(resumed.events.iter().all(expected), "{resumed:?}");
         second.pay().await;

@@ -141,6 +141,7 @@ async fn a_store_that_lost_its_majority_goes_on_and_takes_over_what_comes_back()
     let item = plain_items(1).remove(0);
     back.sell(&item).await;
     back.process.kill();
+    guessing_has_to_wait(&folder, &number);
     let (code, recovered) = recover("2");
     assert_eq!(
         (code, &recovered["epoch"]),
@@ -380,4 +381,26 @@ async fn a_change_of_voters_outlives_the_leader_that_began_it() {
     }
     store.wait_complete().await;
     store.assert_verified();
+}
+
+/// Tries wrong PINs for a recovery until it is told to wait, and waits.
+fn guessing_has_to_wait(folder: &std::path::Path, manager: &str) {
+    let file = pin_file(folder, "0000");
+    let guess = [
+        "recover",
+        text(folder),
+        "--yes",
+        "--wait",
+        "0",
+        "--manager",
+        manager,
+        "--pin-file",
+        &file,
+    ];
+    let wait = (0..8).find_map(|_| {
+        let (_, refused) = run_json(&guess);
+        let (_, wait) = refused["error"].as_str()?.split_once("try again in ")?;
+        wait.trim_end_matches(" s").parse().ok()
+    });
+    std::thread::sleep(std::time::Duration::from_secs(wait.expect("a wait")));
 }

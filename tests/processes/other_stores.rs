@@ -87,7 +87,7 @@ fn goods_come_back_in_another_store_once_head_office_has_the_sale() {
         assert_eq!(sold(takes, item, 1).await.id, three.id);
 
         let code = three.code();
-        let scanned = refused(takes, scan(&code)).await;
+        let scanned = refused(takes, scan(&three.barcode())).await;
         assert!(matches!(scanned, Refusal::ReceiptScanned { receipt } if receipt == code));
         assert_eq!(left_once_returned(takes, &code, 0).await, 3000);
         takes.done(back(&code, 1)).await;

@@ -251,7 +251,18 @@ fn pins_badges_and_credit_notes_cannot_be_guessed() {
 
         let item = &plain_items(1)[0];
         lane.sell(item).await;
-        lane.done(command("return 1-000001 1")).await;
+        let sold = lane
+            .client
+            .view()
+            .await
+            .unwrap()
+            .register
+            .last_receipt
+            .unwrap();
+        let forged = format!("scan 1R1{}00000000", sold.detail.store);
+        assert_eq!(refusal(lane, &forged).await, Refusal::NotGenuine);
+        lane.done(command(&format!("return {} 1", sold.barcode())))
+            .await;
         lane.done(command("with credit -")).await;
         lane.scan(item).await;
         for guess in ["C1-000002", "C1-000002-00000000"] {

@@ -134,7 +134,7 @@ fn note_codes(screen: &Screen, [receipt_code, note]: &mut [String; 2]) {
         .as_ref()
         .and_then(|checkout| checkout.model().receipt.as_ref())
     {
-        *receipt_code = receipt.code();
+        *receipt_code = receipt.barcode();
         for tender in &receipt.tenders {
             if let sale::Tender::StoreCredit { number, .. } = tender {
                 note.clone_from(number);

@@ -177,7 +177,7 @@ fn justification(align: Align) -> [u8; 3] {
     [ESC, b'a', n]
 }
 
-/// A Code 128; its text where the bars are too wide for the paper.
+/// A Code 128; a QR code and its text where the bars are too wide for the paper.
 fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll) {
     let sound = code.bytes().all(|b| matches!(b, 0x20..=0x7A));
     // A start, a check and a stop sign besides; each has 11 modules of 2 dots, the stop sign 2 modules more.
@@ -188,6 +188,9 @@ fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll) {
         .ok()
         .filter(|_| sound && dots <= room)
     else {
+        if let Some(qr) = Qr::of(code) {
+            centred(out, &qr.picture());
+        }
         let row = TextRow {
             align: Align::Center,
             emphasis: Emphasis::Plain,

@@ -393,12 +393,13 @@ impl Paper {
         // The link would lead to a sale that does not exist.
         if !style.qr.is_empty() && !receipt.detail.training {
             self.doc.push(Block::Blank);
-            self.doc.qr(&style.qr.replace("{receipt}", &receipt.code()));
+            self.doc
+                .qr(&style.qr.replace("{receipt}", &receipt.barcode()));
         }
         self.doc.push(Block::Blank);
         match receipt.detail.training {
             true => self.training(),
-            false => self.doc.push(Block::Barcode(receipt.code())),
+            false => self.doc.push(Block::Barcode(receipt.barcode())),
         }
     }
 

@@ -56,7 +56,7 @@ pub fn slip(
         doc.text(Align::Left, Emphasis::Plain, note);
     }
     doc.push(Block::Blank);
-    doc.push(Block::Barcode(number.to_owned()));
+    doc.push(Block::Barcode(open.slip_barcode(number)));
     doc
 }
 

@@ -1,4 +1,4 @@
-//! The wait after several unknown gift cards or credit notes, so that their numbers cannot be tried in bulk.
+//! The wait after several wrong codes of gift cards, credit notes, receipts or slips, so that they cannot be tried in bulk.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -34,9 +34,10 @@ impl GuessLimit {
     }
 }
 
-/// Whether a command presents a gift card or a credit note.
+/// Whether a command presents such a code.
 pub fn presents_number(command: &Command) -> bool {
     match command {
+        Command::Scan { code, .. } => sale::is_bearer_code(code),
         Command::Approved { command, .. } => presents_number(command),
         Command::Tender {
             with: PayWith::GiftCard { .. },

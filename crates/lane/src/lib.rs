@@ -209,7 +209,9 @@ impl Lane {
         if let Err(Problem::Refused { refusal, .. }) = &answer
             && matches!(
                 refusal,
-                Refusal::UnknownGiftCard { .. } | Refusal::UnknownCredit { .. }
+                Refusal::UnknownGiftCard { .. }
+                    | Refusal::UnknownCredit { .. }
+                    | Refusal::NotGenuine
             )
         {
             guesses.miss(now);

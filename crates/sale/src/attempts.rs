@@ -77,7 +77,8 @@ impl WrongPins {
         self.0.get(employee).map_or(0, |tried| tried.wait_s(now))
     }
 
-    pub(crate) fn add(&mut self, employee: &EmployeeId, at: LocalTime) {
+    /// Counts a wrong PIN.
+    pub fn add(&mut self, employee: &EmployeeId, at: LocalTime) {
         self.0
             .retain(|_, tried| at.unix_ms.saturating_sub(tried.last.unix_ms) < KEPT_MS);
         let tried = self

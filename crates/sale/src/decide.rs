@@ -193,7 +193,7 @@ fn decide_on_goods(
 ) -> Decision {
     match command {
         Command::Scan { code, quantity } if quantity.is_none() && suspend::is_slip(code.trim()) => {
-            suspend::resume(register, who, code, ctx)
+            suspend::scanned(register, who, code, ctx)
         }
         Command::Scan { code, quantity } => {
             let given = scan::ScanDetails {

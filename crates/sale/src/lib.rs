@@ -90,7 +90,7 @@ pub use price_check::{PriceCheck, price_check};
 pub use printed_coupons::PrintedCoupon;
 pub use promotions::{GivenBefore, Hint, Lacks, PromotionVerdict};
 pub use receipt::{Receipt, ReceiptDetail};
-pub use receipt_code::{ReceiptCode, credit_note_label};
+pub use receipt_code::{ReceiptCode, credit_note_label, is_bearer_code};
 pub use refunds::{PaidWith, Refund};
 pub use refusal::{Reason, Refusal};
 pub use register::{Cart, CartPhase, Cashier, Drawer, Register, evolve};

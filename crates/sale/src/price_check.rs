@@ -136,6 +136,7 @@ pub(crate) fn alone(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) ->
             ..Terms::default()
         },
         kept: None,
+        slip_secret: None,
         refund_otherwise: None,
         voids: None,
     }

@@ -46,6 +46,9 @@ pub struct ReceiptDetail {
     /// Four letters that tell the papers of its store apart from those of others.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub store: String,
+    /// The secret letters in its barcode; none in training.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
     /// Notes on the sale.
     pub notes: Vec<String>,
     /// What affected its price besides its lines.

@@ -1,13 +1,15 @@
-//! The code in the barcode of a receipt: its number and a mark of its store, `1-000042-K7QF`.
+//! The codes of a receipt and of the papers that go with it.
 //!
-//! Every store numbers its receipts from 1, so the mark tells them apart. A number that is typed without a mark
-//! belongs to this store. A link that ends in such a code, such as the QR code of a receipt, is read like the
-//! code.
+//! Every store numbers its receipts from 1, so a mark of the store tells them apart: `1-000042-K7QF`. A number
+//! without a mark belongs to this store, and a `G` in front makes it the gift receipt. Staff look receipts up by
+//! these.
 //!
-//! The number of a credit note is a `C`, the number of its receipt and 40 secret bits, `C1-000042-9XW2M4TB`,
-//! followed by the same mark in its barcode. The
-//! code of a gift receipt is a `G` and the code of its receipt, and it works wherever that receipt is asked
-//! for.
+//! The barcode proves that its bearer has the paper. It holds the lane, `R` (`G` on a gift receipt), the number in
+//! base 32, the mark and 40 secret bits: `1R1AK7QF9XW2M4TB`, which fits an 80 mm roll. It is accepted wherever a
+//! number is, and so is a link that ends in it.
+//!
+//! The number of a credit note is a `C`, the number of its receipt and a secret of its own, `C1-000042-9XW2M4TB`,
+//! followed by the store's mark in its barcode.
 
 use crate::{Cart, Context, Receipt, Refusal, SoldReceipt, StoreId, Tender};
 
@@ -16,11 +18,13 @@ const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const MARK_CHARS: usize = 4;
 /// The first letter of a credit note's number.
 const CREDIT_NOTE: char = 'C';
-/// The first letter of a gift receipt's code.
+/// What follows the lane in a receipt's barcode.
+const RECEIPT: char = 'R';
+/// The same on a gift receipt.
 const GIFT: char = 'G';
 
-/// Letters of five bits each in the secret of a credit note.
-const SECRET_CHARS: usize = 8;
+/// Letters of five bits each in a secret.
+pub(crate) const SECRET_CHARS: usize = 8;
 
 /// The number of the credit note that a receipt issues.
 pub(crate) fn credit_note_of(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> String {
@@ -61,14 +65,32 @@ impl StoreId {
 }
 
 impl Receipt {
-    /// The code in its barcode.
+    /// Its number with the mark of its store.
     pub fn code(&self) -> String {
         self.with_mark(&self.id)
     }
 
     /// The code in the barcode of its gift receipt.
     pub fn gift_code(&self) -> String {
-        format!("{GIFT}{}", self.code())
+        self.barcode_of(GIFT)
+            .unwrap_or_else(|| format!("{GIFT}{}", self.code()))
+    }
+
+    /// The code in its barcode.
+    pub fn barcode(&self) -> String {
+        self.barcode_of(RECEIPT).unwrap_or_else(|| self.code())
+    }
+
+    /// `None` without a secret, as in training.
+    fn barcode_of(&self, kind: char) -> Option<String> {
+        let (mark, secret) = (&self.detail.store, self.detail.secret.as_ref()?);
+        let (lane, number) = self.id.split_once('-')?;
+        let number: usize = number.parse().ok()?;
+        let places = (0..=number.checked_ilog(32)?).rev();
+        let number: String = places
+            .map(|place| char::from(LETTERS[(number >> (5 * place)) & 31]))
+            .collect();
+        Some(format!("{lane}{kind}{number}{mark}{secret}"))
     }
 
     /// The barcode of another paper with a number of the same store.
@@ -81,10 +103,13 @@ impl Receipt {
 }
 
 /// The number of a receipt, and the mark of its store if given.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReceiptCode<'a> {
-    pub id: &'a str,
+    pub id: String,
     pub mark: Option<&'a str>,
+    /// Only a barcode has one.
+    pub secret: Option<&'a str>,
+    is_gift: bool,
 }
 
 impl<'a> ReceiptCode<'a> {
@@ -95,9 +120,11 @@ impl<'a> ReceiptCode<'a> {
         if let Some((_, end)) = text.rsplit_once('/') {
             return ReceiptCode::parse(end).filter(|code| code.mark.is_some());
         }
-        let text = text
-            .strip_prefix([GIFT, GIFT.to_ascii_lowercase()])
-            .unwrap_or(text);
+        if !text.contains('-') {
+            return ReceiptCode::parse_barcode(text);
+        }
+        let of_gift = text.strip_prefix([GIFT, GIFT.to_ascii_lowercase()]);
+        let text = of_gift.unwrap_or(text);
         let is_number = |part: &str, chars_min: usize| {
             (chars_min..=18).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_digit())
         };
@@ -111,14 +138,50 @@ impl<'a> ReceiptCode<'a> {
             mark.len() == MARK_CHARS && mark.bytes().all(is_letter)
         };
         let is_one = is_number(lane, 1) && is_number(number, 6) && mark.is_none_or(is_mark);
-        let id = &text[..lane.len() + 1 + number.len()];
-        is_one.then_some(ReceiptCode { id, mark })
+        is_one.then(|| ReceiptCode {
+            id: format!("{lane}-{number}"),
+            mark,
+            secret: None,
+            is_gift: of_gift.is_some(),
+        })
+    }
+
+    fn parse_barcode(text: &'a str) -> Option<ReceiptCode<'a>> {
+        let value = |letter: u8| {
+            LETTERS
+                .iter()
+                .position(|known| *known == letter.to_ascii_uppercase())
+        };
+        if !text.bytes().all(|letter| value(letter).is_some()) {
+            return None;
+        }
+        let (lane, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
+        let (lane, kind) = (
+            lane.parse::<u16>().ok()?,
+            rest.chars().next()?.to_ascii_uppercase(),
+        );
+        let (number, rest) =
+            rest[1..].split_at(rest.len().checked_sub(1 + MARK_CHARS + SECRET_CHARS)?);
+        let number = number.bytes().try_fold(0_usize, |sum, letter| {
+            Some(sum.checked_mul(32)? + value(letter)?)
+        })?;
+        let (mark, secret) = rest.split_at(MARK_CHARS);
+        (number > 0 && [RECEIPT, GIFT].contains(&kind)).then(|| ReceiptCode {
+            id: format!("{lane}-{number:06}"),
+            mark: Some(mark),
+            secret: Some(secret),
+            is_gift: kind == GIFT,
+        })
+    }
+
+    /// The name of a receipt's gift receipt.
+    pub fn gift_name(name: &str) -> String {
+        format!("{GIFT}{name}")
     }
 
     /// Whether it is the code of a gift receipt.
     pub fn is_gift(text: &str) -> bool {
-        let text = text.trim();
-        text.starts_with([GIFT, GIFT.to_ascii_lowercase()]) && ReceiptCode::parse(text).is_some()
+        ReceiptCode::parse(text).is_some_and(|code| code.is_gift)
     }
 
     /// The receipt that issued a credit note, by its [`credit_note_label`].
@@ -132,10 +195,10 @@ impl<'a> ReceiptCode<'a> {
         (mark != store.mark()).then(|| format!("{}-{mark}", self.id))
     }
 
-    /// The code in the barcode of a receipt, by its name in a store, see [`ReceiptCode::name`].
+    /// The number of a receipt with its store's mark, by its name in a store, see [`ReceiptCode::name`].
     pub fn full(name: &str, store: StoreId) -> String {
         match ReceiptCode::parse(name) {
-            Some(ReceiptCode { id, mark }) => {
+            Some(ReceiptCode { id, mark, .. }) => {
                 let mark = mark.map_or_else(|| store.mark(), str::to_ascii_uppercase);
                 format!("{id}-{mark}")
             }
@@ -147,11 +210,11 @@ impl<'a> ReceiptCode<'a> {
     /// full code for another store's. Any other text is left as it is, and matches no receipt.
     pub fn name(text: &str, store: StoreId) -> String {
         match ReceiptCode::parse(text) {
-            Some(ReceiptCode { id, mark }) => match mark {
+            Some(ReceiptCode { id, mark, .. }) => match mark {
                 Some(mark) if !mark.eq_ignore_ascii_case(&store.mark()) => {
                     ReceiptCode::full(text, store)
                 }
-                _ => id.to_owned(),
+                _ => id,
             },
             None => text.trim().to_owned(),
         }
@@ -166,7 +229,26 @@ impl<'a> ReceiptCode<'a> {
 /// A receipt by what was typed or scanned, with its name. Another store's is known where head office has told
 /// of it, and taken back where its money is this store's.
 pub(crate) fn find(text: &str, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
-    let name = ReceiptCode::name(text, ctx.store);
+    let (name, sold) = named(ReceiptCode::name(text, ctx.store), ctx)?;
+    if let Some(shown) = ReceiptCode::parse(text).and_then(|code| code.secret) {
+        check_secret(shown, sold.receipt.detail.secret.as_deref())?;
+    }
+    Ok((name, sold))
+}
+
+pub(crate) fn check_secret(shown: &str, issued: Option<&str>) -> Result<(), Refusal> {
+    match issued.is_some_and(|issued| issued.eq_ignore_ascii_case(shown)) {
+        true => Ok(()),
+        false => Err(Refusal::NotGenuine),
+    }
+}
+
+/// Whether a text looks like the barcode of a receipt or a slip.
+pub fn is_bearer_code(text: &str) -> bool {
+    crate::suspend::is_slip(text.trim()) || ReceiptCode::parse(text).is_some()
+}
+
+fn named(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
     if !ReceiptCode::is_others(&name) {
         return match ctx.queries.receipt(&name) {
             Some(sold) => Ok((name, sold)),
@@ -192,15 +274,17 @@ pub(crate) fn instead(refusal: Refusal, code: &str, ctx: &Context<'_>) -> Refusa
         refusal,
         Refusal::UnknownCode { .. } | Refusal::BadCode { .. }
     );
-    if !is_unknown || ReceiptCode::parse(code).is_none() {
+    let Some(parsed) = ReceiptCode::parse(code).filter(|_| is_unknown) else {
         return refusal;
-    }
+    };
     if ReceiptCode::is_others(&ReceiptCode::name(code, ctx.store)) {
         ctx.needs_receipt(code);
     }
     match find(code, ctx) {
-        Ok((receipt, _)) if ReceiptCode::is_gift(code) => Refusal::ReceiptScanned {
-            receipt: format!("{GIFT}{receipt}"),
+        // Anyone can print a barcode of a running number.
+        Ok(_) if parsed.secret.is_none() => Refusal::NotGenuine,
+        Ok((receipt, _)) if parsed.is_gift => Refusal::ReceiptScanned {
+            receipt: ReceiptCode::gift_name(&receipt),
         },
         Ok((receipt, _)) => Refusal::ReceiptScanned { receipt },
         Err(refusal) => refusal,
@@ -226,9 +310,15 @@ mod tests {
     #[test]
     fn a_code_says_the_number_and_the_store() {
         let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
-            let expected = expected.map(|(id, mark)| ReceiptCode { id, mark });
-            assert_eq!(ReceiptCode::parse(text), expected, "{text}");
+            let code = ReceiptCode::parse(text);
+            assert_eq!(
+                code.as_ref().map(|code| (&*code.id, code.mark)),
+                expected,
+                "{text}"
+            );
         };
+        check("1R1AK7QF9XW2M4TB", Some(("1-000042", Some("K7QF"))));
+        check("12gygj0k7qf9xw2m4tb", Some(("12-1000000", Some("k7qf"))));
         check("1-000042", Some(("1-000042", None)));
         check("12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
         check("12-1000042-k7qf", Some(("12-1000042", Some("k7qf"))));
@@ -246,6 +336,9 @@ mod tests {
             "GG1-000042",
             "G-1",
             "1-42",
+            "1RK7QF9XW2M4TB",
+            "1X1AK7QF9XW2M4TB",
+            "1R1AK7QF9XW2M4Té",
             "1-000042-K7Q",
             "1-000042-K7QU",
             "1-000042-K7QF-1",
@@ -263,8 +356,10 @@ mod tests {
         own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
         let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
             let made_by = ReceiptCode::of_credit_note(text);
-            let got = made_by.map(|code| (code.id, code.elsewhere(own)));
-            let got = got.as_ref().map(|(id, code)| (*id, code.as_deref()));
+            let got = made_by.map(|code| (code.id.clone(), code.elsewhere(own)));
+            let got = got
+                .as_ref()
+                .map(|(id, code)| (id.as_str(), code.as_deref()));
             assert_eq!(got, expected, "{text}");
         };
         check("C1-000042", Some(("1-000042", None)));

@@ -26,6 +26,7 @@ worded! {
         WrongPin,
         TooManyWrongPins { seconds: u32 },
         TooManyWrongNumbers { seconds: u32 },
+        NotGenuine,
         CardData,
         SaleOpen,
         NoSale,

@@ -59,6 +59,9 @@ pub struct Cart {
     /// Set while it is a saved document.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kept: Option<Box<SavedDocument>>,
+    /// The secret letters in the barcode of its last slip.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slip_secret: Option<String>,
     /// Who allowed its money to be refunded in another way than it was paid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund_otherwise: Option<Box<OverrideReason>>,
@@ -306,6 +309,7 @@ fn evolve_sale(register: &mut Register, event: &Event) {
                     ..Terms::default()
                 },
                 kept: None,
+                slip_secret: None,
                 refund_otherwise: None,
                 voids: voids.clone(),
             });

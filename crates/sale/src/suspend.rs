@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, paying};
 use crate::people::Who;
+use crate::receipt_code::{SECRET_CHARS, check_secret, secret};
 use crate::{
     BusinessDay, Cart, Context, Event, Refusal, Register, Totals, drawer, offline, price, requote,
 };
@@ -49,12 +50,34 @@ fn slip(register: &Register, ctx: &Context<'_>) -> String {
     format!("{SLIP}{}-{}", ctx.lane_number, register.slips + 1)
 }
 
-/// Whether a text is the number of a slip: `S3-17`.
+impl Cart {
+    /// The barcode of its slip: the slip's number and 40 secret bits, `S3-17-9XW2M4TB`.
+    pub fn slip_barcode(&self, slip: &str) -> String {
+        match &self.slip_secret {
+            Some(secret) => format!("{slip}-{secret}"),
+            None => slip.to_owned(),
+        }
+    }
+}
+
+/// The number in the barcode of a slip, and its secret.
+fn split(text: &str) -> (&str, Option<&str>) {
+    match text.rsplit_once('-') {
+        Some((slip, secret)) if slip.contains('-') && secret.len() == SECRET_CHARS => {
+            (slip, Some(secret))
+        }
+        _ => (text, None),
+    }
+}
+
+/// Whether a text is the number of a slip, `S3-17`, or its barcode.
 pub(crate) fn is_slip(text: &str) -> bool {
     let digits = |part: &str| {
         !part.is_empty() && part.len() <= 18 && part.bytes().all(|b| b.is_ascii_digit())
     };
-    text.strip_prefix(SLIP)
+    split(text)
+        .0
+        .strip_prefix(SLIP)
         .and_then(|rest| rest.split_once('-'))
         .is_some_and(|(lane, number)| digits(lane) && digits(number))
 }
@@ -66,9 +89,11 @@ pub(crate) fn suspend(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> 
     Ok(put_aside(register, who, cart.clone(), ctx))
 }
 
-fn put_aside(register: &Register, who: &Who<'_>, cart: Cart, ctx: &Context<'_>) -> Vec<Event> {
+fn put_aside(register: &Register, who: &Who<'_>, mut cart: Cart, ctx: &Context<'_>) -> Vec<Event> {
+    let slip = slip(register, ctx);
+    cart.slip_secret = Some(secret(&format!("slip {slip}"), ctx));
     vec![Event::Suspended {
-        slip: slip(register, ctx),
+        slip,
         open: Box::new(cart),
         by: who.id(),
         at: ctx.now,
@@ -110,6 +135,20 @@ pub(crate) fn keep(
     Ok(put_aside(register, who, kept, ctx))
 }
 
+/// Resumes for the bearer of a slip, whose barcode must have its secret.
+pub(crate) fn scanned(
+    register: &Register,
+    who: &Who<'_>,
+    code: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let events = resume(register, who, code, ctx)?;
+    split(code.trim())
+        .1
+        .map(|_| events)
+        .ok_or(Refusal::NotGenuine)
+}
+
 pub(crate) fn resume(
     register: &Register,
     who: &Who<'_>,
@@ -120,11 +159,14 @@ pub(crate) fn resume(
         return Err(Refusal::SaleOpen);
     }
     who.may(Permission::Resume, ctx)?;
-    let slip = slip.trim();
+    let (slip, shown) = split(slip.trim());
     let open: Option<Cart> = ctx.queries.suspended(slip);
     let mut open = open.ok_or_else(|| Refusal::UnknownSlip {
         slip: slip.chars().take(40).collect(),
     })?;
+    if let Some(shown) = shown {
+        check_secret(shown, open.slip_secret.as_deref())?;
+    }
     let kept = open.kept.take();
     let today = drawer::day(register, ctx);
     let is_over = |kept: &SavedDocument| {

@@ -362,6 +362,8 @@ impl<'a> Paying<'a> {
             true => Refunds::of(cart, &tenders, -self.due, ctx).made(),
             false => Vec::new(),
         };
+        let secret = (!register.is_training)
+            .then(|| crate::receipt_code::secret(&format!("receipt {id}"), ctx));
         Receipt {
             id,
             cart: cart.id,
@@ -385,6 +387,7 @@ impl<'a> Paying<'a> {
             ),
             detail: ReceiptDetail {
                 store: ctx.store.mark(),
+                secret,
                 notes: cart.notes.clone(),
                 terms: cart.terms.clone(),
                 coupons_used,

@@ -57,6 +57,7 @@ pub fn run(args: JoinArgs) -> anyhow::Result<Report> {
 
 /// Joins, and leaves the folder ready to run.
 pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
+    super::check_name(&args.lane_name)?;
     let code = Code::parse(&args.code)?;
     prepare(args)?;
     let peers = &args.network.peers;

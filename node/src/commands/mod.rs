@@ -5,6 +5,7 @@ pub mod bench;
 pub mod demo;
 pub mod employee;
 pub mod export;
+pub mod gift_cards;
 pub mod hq;
 pub mod import;
 pub mod invite;
@@ -28,6 +29,15 @@ use std::sync::OnceLock;
 use anyhow::Context;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
+
+/// Names are journalled, and a card may have been swiped into one.
+fn check_name(name: &str) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        !catalog::holds_card_data(name),
+        "that name looks like a payment card number, which is never stored: choose another"
+    );
+    Ok(())
+}
 
 /// The runtime of a command.
 pub fn runtime() -> anyhow::Result<Runtime> {

@@ -78,6 +78,8 @@ pub fn create(
     hq_url: Option<String>,
     hq_token: Option<String>,
 ) -> anyhow::Result<Identity> {
+    super::check_name(&name)?;
+    super::check_name(&lane_name)?;
     let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
     if disk.read(LANE_FILE)?.is_some() {
         bail!(

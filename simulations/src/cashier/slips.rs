@@ -73,7 +73,7 @@ impl SimCashier {
             },
             // The slip has a barcode.
             false => Command::Scan {
-                code: slip.number.clone(),
+                code: slip.open.slip_barcode(&slip.number),
                 quantity: None,
             },
         };

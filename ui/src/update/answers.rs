@@ -482,6 +482,8 @@ fn is_about_goods(refusal: &Refusal) -> bool {
             | Refusal::CouponNotIssued { .. }
             | Refusal::CouponGoodsReturned { .. }
             | Refusal::UnknownSlip { .. }
+            | Refusal::NotGenuine
+            | Refusal::TooManyWrongNumbers { .. }
             | Refusal::UnknownReceipt { .. }
             | Refusal::NotSignedIn
     )

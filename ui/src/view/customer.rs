@@ -113,7 +113,7 @@ fn nearest_offer(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
 /// The store's link to the receipt. Without one, the receipt's own text, or of a long one what a return needs.
 fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
     if link.contains("{receipt}") && !receipt.detail.training {
-        return link.replace("{receipt}", &receipt.code());
+        return link.replace("{receipt}", &receipt.barcode());
     }
     let paper = model.paper(receipt);
     let rows = paper
@@ -126,7 +126,7 @@ fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
         true => text,
         false => format!(
             "{}\n{}\n{}",
-            receipt.code(),
+            receipt.barcode(),
             receipt.day,
             receipt.totals.total
         ),

@@ -441,6 +441,7 @@ fn kept(sold: Receipt, kind: DocumentKind) -> Cart {
         tenders: Vec::new(),
         notes: vec!["Ring twice.".to_owned()],
         terms: Terms::default(),
+        slip_secret: None,
         refund_otherwise: None,
         voids: None,
         kept: Some(Box::new(SavedDocument {

@@ -83,6 +83,7 @@ fn sold(connection: &Connection, code: &str, asks: StoreId) -> rusqlite::Result<
     let Some(ReceiptCode {
         id,
         mark: Some(mark),
+        ..
     }) = ReceiptCode::parse(code)
     else {
         return Ok(None);
@@ -96,7 +97,7 @@ fn sold(connection: &Connection, code: &str, asks: StoreId) -> rusqlite::Result<
         if by.mark() != mark || (is_own && by != asks) {
             continue;
         }
-        let Some(entry) = printed(connection, row, id)? else {
+        let Some(entry) = printed(connection, row, &id)? else {
             continue;
         };
         if found.replace(Sold { by, entry }).is_some() {

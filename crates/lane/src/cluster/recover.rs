@@ -11,6 +11,7 @@ use consensus::ConsensusError;
 use futures::future::join_all;
 use ledger::{Epoch, Head, Hlc, LaneId, LaneRecord, StoreView, TableError};
 use providers::{DiskError, PeerId, Providers, StreamClass, timeout};
+use sale::{LocalTime, WrongPins};
 use serde::Serialize;
 use storage::{Journal, StateDb, StorageError};
 use wire::{Hello, LaneRequest, LaneResponse, Standing};
@@ -21,6 +22,8 @@ use crate::register::PinCheck;
 use crate::register::authority::{Authority, NoAuthority};
 use crate::{Identity, IdentityError, Recovering, run_id};
 
+/// Wrong PINs that were tried for a recovery, when no register runs to count them.
+const WRONG_PINS_FILE: &str = "recovery-attempts.json";
 const ASK_LIMIT: Duration = Duration::from_secs(1);
 const ASK_EVERY: Duration = Duration::from_millis(300);
 
@@ -53,6 +56,8 @@ pub enum RecoverError {
     RecoveredElsewhere { lane: String, epoch: Epoch },
     #[error("this lane was told to recover the store already: start it with `lanemesh lane`")]
     AlreadyConfirmed,
+    #[error("too many wrong PINs. Nothing was changed: try again in {seconds} s")]
+    TooManyWrongPins { seconds: u32 },
     #[error(transparent)]
     NoAuthority(#[from] NoAuthority),
 }
@@ -219,9 +224,15 @@ pub fn confirm(
     let disk = &providers.disk;
     let mut identity = Identity::read(disk)?;
     let (state, _) = StateDb::open(disk.clone())?;
-    let by = state
+    if by.is_some() {
+        count_attempt(providers)?;
+    }
+    let author = state
         .reader()
         .read(|tables| Authority::new(tables).manager(by, pin_check))??;
+    if by.is_some() {
+        disk.remove(WRONG_PINS_FILE)?;
+    }
     let mut mark = [0; 4];
     providers.random.fill(&mut mark);
     let next = Epoch {
@@ -230,9 +241,27 @@ pub fn confirm(
     };
     identity.epoch = planted::instead("recovery-keeps-the-epoch", identity.epoch, next);
     identity.recovering = Some(Recovering {
-        by,
+        by: author,
         at_ms: providers.clock.wall_ms(),
     });
     identity.write(disk)?;
     Ok(identity)
+}
+
+/// An attempt counts as wrong before its PIN is checked, so that killing the process gains nothing. All numbers
+/// share one wait.
+fn count_attempt(providers: &Providers) -> Result<(), RecoverError> {
+    let kept = providers.disk.read(WRONG_PINS_FILE)?.unwrap_or_default();
+    let mut wrong: WrongPins = serde_json::from_slice(&kept).unwrap_or_default();
+    let now = LocalTime {
+        unix_ms: providers.clock.wall_ms(),
+        offset_minutes: 0,
+    };
+    let anyone = "anyone".into();
+    if let seconds @ 1.. = wrong.wait_s(&anyone, now) {
+        return Err(RecoverError::TooManyWrongPins { seconds });
+    }
+    wrong.add(&anyone, now);
+    let kept = serde_json::to_vec(&wrong).expect("plain data always encodes");
+    Ok(providers.disk.write(WRONG_PINS_FILE, &kept)?)
 }

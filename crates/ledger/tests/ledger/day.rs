@@ -31,6 +31,7 @@ fn cart(lane: LaneId) -> Cart {
         notes: Vec::new(),
         terms: Default::default(),
         kept: None,
+        slip_secret: None,
         refund_otherwise: None,
         voids: None,
     }

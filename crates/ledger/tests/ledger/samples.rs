@@ -407,6 +407,7 @@ fn full_cart(phase: CartPhase) -> Cart {
             due: usd(409),
             totals: Box::new(full_receipt().totals),
         })),
+        slip_secret: Some("9XW2M4TB".to_owned()),
         refund_otherwise: Some(Box::new(reason("the card is lost"))),
         voids: Some(Box::new(voids())),
     }

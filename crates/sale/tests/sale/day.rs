@@ -90,7 +90,7 @@ fn a_sale_is_put_aside_and_goes_on() {
     refuse(ADA, "suspend", "no open sale");
     let aside = "in 101 1111 / scan 4006381333931 / suspend";
     check(aside, "resume S3-1", "S3-1 goes on, 1 lines");
-    check(aside, "scan S3-1", "S3-1 goes on, 1 lines");
+    check(aside, "scan S3-1-00000000", "S3-1 goes on, 1 lines");
     refuse(aside, "resume S3-2", "No sale on hold");
     refuse(aside, "resume 3-000001", "No sale on hold");
     refuse(
@@ -115,7 +115,7 @@ fn a_sale_is_put_aside_and_goes_on() {
 fn a_sale_goes_on_half_paid() {
     let aside = "in 101 1111 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
     let mut lane = Lane::after(aside);
-    lane.all("scan S3-1 / cash 1.15");
+    lane.all("scan S3-1-00000000 / cash 1.15");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.tenders.len(), 2);

@@ -148,6 +148,7 @@ fn a_sale_is_priced_again_from_its_receipt() {
         notes: Vec::new(),
         terms: receipt.detail.terms.clone(),
         kept: None,
+        slip_secret: None,
         refund_otherwise: None,
         voids: None,
     };

@@ -60,7 +60,7 @@ const COMMANDS: [&str; 90] = [
     "no sale change",
     "suspend",
     "resume S3-1",
-    "scan S3-2",
+    "scan S3-2-00000000",
     "note gift",
     "note 1 gift",
     "tax 1 food why",

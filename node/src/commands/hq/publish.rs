@@ -68,6 +68,7 @@ pub struct PublishArgs {
 }
 
 pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
+    crate::commands::check_name(&args.author)?;
     let stores = stores(&args.store)?;
     let (records, reports) = read(args)?;
     if let Some(reason) = records.iter().flatten().find_map(lane::vet::card_data) {
