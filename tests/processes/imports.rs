@@ -212,3 +212,19 @@ fn odd_codes_scan_and_overlaps_are_told() {
         }
     });
 }
+
+#[test]
+fn a_ban_on_goods_that_do_not_exist_is_told() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let file = store.folder.path().join("settings.toml");
+        let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
+        std::fs::write(&file, format!("[[not_sold]]\ngoods = {{ {goods} }}")).unwrap();
+        let import = ["import", text(&store.lanes[0].folder), text(&file)];
+        let warnings = run_json(&as_manager(&import)).1["warnings"].to_string();
+        for name in ["'wien'", "item 0", "a=b"] {
+            assert!(warnings.contains(name), "{warnings}");
+        }
+        assert!(!warnings.contains("'produce'"), "{warnings}");
+    });
+}

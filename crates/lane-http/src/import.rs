@@ -297,7 +297,7 @@ async fn import_promotions(
     if let Some(text) = text {
         report
             .warnings
-            .extend(crate::promotion_names::unknown(lane, &text).await?);
+            .extend(crate::unknown_names::in_promotions(lane, &text).await?);
         let records = vec![Record::Promotions(text)];
         change(lane, source, records, &mut report).await?;
         report.imported = 1;
@@ -343,6 +343,7 @@ async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportRep
     let (settings, summary) = read_settings(&old, &read_text(source)?)?;
     let mut report = ImportReport {
         summary,
+        warnings: crate::unknown_names::in_settings(lane, &settings).await?,
         ..ImportReport::new("settings")
     };
     let records = vec![Record::Settings(settings)];

@@ -5,8 +5,8 @@ mod client;
 mod employees;
 pub mod import;
 pub mod pins;
-mod promotion_names;
 mod server;
+mod unknown_names;
 
 pub use client::{ClientError, Invitation, LaneClient};
 pub use lane::Authorization;
