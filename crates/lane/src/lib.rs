@@ -292,6 +292,28 @@ impl Lane {
         self.shared.items.find(state, clock.as_ref(), words).await
     }
 
+    /// Keeps the search ready, so that no cashier's first letter waits for an index. Runs until the lane closes.
+    pub async fn keep_search_ready(&self) {
+        /// A start, or an import that is still going on, comes first.
+        const SETTLES: Duration = Duration::from_secs(1);
+        let (state, clock) = (&self.shared.core.state, &self.shared.providers.clock);
+        let mut view = self.view();
+        loop {
+            let version = view.borrow().status.book_version;
+            clock.sleep(SETTLES).await;
+            let has_settled = view.borrow().status.book_version == version;
+            if has_settled
+                && let Err(error) = self.shared.items.refresh(state, clock.as_ref()).await
+            {
+                tracing::warn!(%error, "the items were not indexed");
+            }
+            let changed = view.wait_for(|view| view.status.book_version != version);
+            if changed.await.is_err() {
+                return;
+            }
+        }
+    }
+
     /// Looks for customers by number, telephone number, e-mail address or name.
     pub async fn customers(&self, words: &str) -> Result<Vec<Customer>, LaneError> {
         search::customers(&self.shared.core.tentative, words).await

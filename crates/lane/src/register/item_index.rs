@@ -1,24 +1,38 @@
-//! The names and codes of all items as one text, in which words are found while somebody types them.
+//! The names and codes of all items, in which words are found while somebody types them.
 //!
-//! Looking through a million items takes some milliseconds, where reading them takes seconds. The text is made when
-//! somebody looks for something, and anew once items have changed.
-
-use std::collections::BTreeSet;
+//! Each item is a row of text and a signature: one bit for each run of one to three bytes in that text. Signatures
+//! are stored bit by bit across thousands of rows, so a few ANDs rule out nearly all rows that lack a word, and only
+//! the rest are read. Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
 
 use catalog::{BookVersion, Item, ItemId};
-use memchr::memmem::Finder;
 
+const SIGNATURE_BITS: usize = 512;
+const PAGE_ROWS: usize = 4096;
 /// Shorter words are not taken for mistyped ones: they would be like too many.
 const MISTYPED_CHARS_MIN: usize = 4;
-/// Fewer digits are no part of a code that anybody looks for.
-const DIGITS_MIN: usize = 3;
+/// Fewer characters are no part of a code that anybody looks for.
+const CODE_CHARS_MIN: usize = 3;
 
-/// One row an item, each after a line end: its name, its department, its codes and its id, with tabs between them.
+/// One bit for each row of a page.
+type RowSet = [u64; PAGE_ROWS / 64];
+
 pub struct ItemIndex {
     /// The items are of this version.
     pub version: BookVersion,
-    text: String,
+    pages: Vec<Page>,
 }
+
+struct Page {
+    /// One row an item, each after a line end: its name, department, codes and id, with tabs between them.
+    text: String,
+    /// Where each row begins, and where the last one ends.
+    bounds: Vec<usize>,
+    /// The rows that have each bit of a signature.
+    slices: Vec<RowSet>,
+}
+
+/// The signature bits of each way in which a word may be spelled.
+type Spellings = Vec<Vec<usize>>;
 
 /// What a row says.
 struct Row<'a> {
@@ -30,96 +44,139 @@ struct Row<'a> {
 
 impl ItemIndex {
     pub fn new(version: BookVersion) -> ItemIndex {
-        let text = String::new();
-        ItemIndex { version, text }
+        let pages = Vec::new();
+        ItemIndex { version, pages }
     }
 
     pub fn push(&mut self, item: &Item) {
         let codes: Vec<String> = item.codes.iter().map(|code| code.key()).collect();
-        let name = plain(&item.description);
-        let department = plain(&item.department.0);
-        let codes = codes.join(" ");
-        for part in [
-            "\n",
-            &name,
-            "\t",
-            &department,
-            "\t",
-            &codes,
-            "\t",
-            &item.id.0,
-        ] {
-            self.text.push_str(part);
+        let (name, department) = (plain(&item.description), plain(&item.department.0));
+        let row = format!(
+            "\n{name}\t{department}\t{}\t{}",
+            plain(&codes.join(" ")),
+            item.id
+        );
+        let open = self.pages.pop_if(|page| page.bounds.len() <= PAGE_ROWS);
+        let mut page = open.unwrap_or_else(|| Page {
+            text: String::new(),
+            bounds: vec![0],
+            slices: vec![[0; _]; SIGNATURE_BITS],
+        });
+        let place = page.bounds.len() - 1;
+        for bit in signature(&row) {
+            page.slices[bit][place / 64] |= 1 << (place % 64);
         }
+        page.text.push_str(&row);
+        page.bounds.push(page.text.len());
+        self.pages.push(page);
     }
 
     /// At most so many items that have all the words, those whose name begins with the first one first. Where there
     /// is none, a letter may be wrong.
     pub fn find(&self, words: &str, limit: usize) -> Vec<ItemId> {
         let words: Vec<String> = words.split_whitespace().map(plain).collect();
-        let Some(longest) = words.iter().max_by_key(|word| word.len()) else {
+        let Some(first) = words.first() else {
             return Vec::new();
         };
-        let mut found = Found::new(limit);
-        let fits = |row: &Row<'_>| words.iter().all(|word| row.has(word, contains));
-        self.rows_with(&format!("\n{}", words[0]), &mut found, fits);
-        self.rows_with(longest, &mut found, fits);
-        if found.ids.is_empty() {
-            // One wrong letter leaves one half of a word as it was, unless the two in the middle changed places.
-            let alike = |row: &Row<'_>| words.iter().all(|word| row.has(word, resembles));
-            let (begin, end) = halves(longest);
-            self.rows_with(begin, &mut found, alike);
-            self.rows_with(end, &mut found, alike);
-            self.rows_with(&with_middle_swapped(begin, end), &mut found, alike);
+        let anywhere: Vec<Spellings> = words.iter().map(|word| as_typed(word)).collect();
+        let in_front = [vec![as_typed(&format!("\n{first}"))], anywhere.clone()].concat();
+        let begins = |row: &Row<'_>| row.name.starts_with(first);
+        let rows = self.candidates(&in_front).filter(begins);
+        let rows = rows.chain(self.candidates(&anywhere).filter(|row| !begins(row)));
+        let rows = rows.filter(|row| words.iter().all(|word| row.has(word, contains)));
+        let found: Vec<ItemId> = rows.take(limit).map(|row| row.id.into()).collect();
+        if !found.is_empty() || !words.iter().any(|word| may_be_mistyped(word)) {
+            return found;
         }
-        found.ids
+        let alike: Vec<Spellings> = words.iter().map(|word| as_meant(word)).collect();
+        let rows = self
+            .candidates(&alike)
+            .filter(|row| words.iter().all(|word| row.has(word, resembles)));
+        rows.take(limit).map(|row| row.id.into()).collect()
     }
 
-    /// Adds the rows in which `part` stands and which fit.
-    fn rows_with(&self, part: &str, found: &mut Found, fits: impl Fn(&Row<'_>) -> bool) {
-        let finder = Finder::new(part);
-        let mut from = 0;
-        while !found.is_full()
-            && let Some(at) = finder.find(&self.text.as_bytes()[from..])
-        {
-            // A part may begin with the line end before its row.
-            let at = from + at + usize::from(part.starts_with('\n'));
-            let start = self.text[..at].rfind('\n').map_or(0, |end| end + 1);
-            let end = self.text[at..].find('\n');
-            let end = end.map_or(self.text.len(), |end| at + end);
-            if let Some(row) = Row::read(&self.text[start..end]).filter(|row| fits(row)) {
-                found.add(row.id);
+    /// The rows that may have all the words.
+    fn candidates<'a>(&'a self, words: &'a [Spellings]) -> impl Iterator<Item = Row<'a>> {
+        self.pages.iter().flat_map(move |page| {
+            let rows = words
+                .iter()
+                .fold([u64::MAX; _], |rows, word| page.narrow(&rows, word));
+            let groups = (0..rows.len()).filter(move |group| rows[*group] != 0);
+            groups
+                .flat_map(|group| 64 * group..64 * (group + 1))
+                .filter(move |place| rows[place / 64] & (1 << (place % 64)) != 0)
+                .filter_map(move |place| {
+                    Row::read(
+                        &page.text[*page.bounds.get(place)? + 1..*page.bounds.get(place + 1)?],
+                    )
+                })
+        })
+    }
+}
+
+impl Page {
+    /// Those of `rows` that may have a word.
+    fn narrow(&self, rows: &RowSet, word: &Spellings) -> RowSet {
+        let mut any: RowSet = [0; _];
+        for bits in word {
+            let mut left = *rows;
+            for bit in bits {
+                if left.iter().all(|group| *group == 0) {
+                    break;
+                }
+                for (left, has) in left.iter_mut().zip(&self.slices[*bit]) {
+                    *left &= has;
+                }
             }
-            from = end;
+            for (any, left) in any.iter_mut().zip(left) {
+                *any |= left;
+            }
         }
+        any
     }
 }
 
-/// Items in the order in which they were found, each once.
-struct Found {
-    ids: Vec<ItemId>,
-    known: BTreeSet<String>,
-    limit: usize,
+/// The bits of a text, the most telling first. Those of a part are among those of the whole.
+fn signature(text: &str) -> impl Iterator<Item = usize> {
+    let runs = [3, 2, 1]
+        .into_iter()
+        .flat_map(|length| text.as_bytes().windows(length));
+    runs.map(|run| {
+        let packed = run.iter().fold(1_u32, |sum, byte| {
+            (sum << 8) | u32::from(byte.to_ascii_lowercase())
+        });
+        // Fibonacci hashing.
+        (packed.wrapping_mul(0x9e37_79b1) >> (32 - SIGNATURE_BITS.ilog2())) as usize
+    })
 }
 
-impl Found {
-    fn new(limit: usize) -> Found {
-        Found {
-            ids: Vec::new(),
-            known: BTreeSet::new(),
-            limit,
+fn as_typed(word: &str) -> Spellings {
+    vec![signature(word).collect()]
+}
+
+/// What one slip leaves of a word: all but one letter, or all with two of them swapped.
+fn as_meant(word: &str) -> Spellings {
+    if !may_be_mistyped(word) {
+        return as_typed(word);
+    }
+    let mut spellings = Vec::new();
+    for (at, letter) in word.char_indices() {
+        let (before, after) = (&word[..at], &word[at + letter.len_utf8()..]);
+        spellings.push(signature(before).chain(signature(after)).collect());
+        let mut rest = after.chars();
+        if let Some(next) = rest.next() {
+            spellings.extend(as_typed(&format!(
+                "{before}{next}{letter}{}",
+                rest.as_str()
+            )));
         }
     }
+    spellings
+}
 
-    fn is_full(&self) -> bool {
-        self.ids.len() >= self.limit
-    }
-
-    fn add(&mut self, id: &str) {
-        if self.known.insert(id.to_owned()) {
-            self.ids.push(id.into());
-        }
-    }
+/// A number with another digit is another number.
+fn may_be_mistyped(word: &str) -> bool {
+    word.chars().count() >= MISTYPED_CHARS_MIN && word.contains(char::is_alphabetic)
 }
 
 impl Row<'_> {
@@ -134,27 +191,12 @@ impl Row<'_> {
     }
 
     fn has(&self, word: &str, matches: fn(&str, &str) -> bool) -> bool {
-        let is_number = word.len() >= DIGITS_MIN && word.bytes().all(|b| b.is_ascii_digit());
+        let is_code = word.len() >= CODE_CHARS_MIN;
         matches(self.name, word)
             || self.department.starts_with(word)
-            || self.id == word
-            || (is_number && self.codes.contains(word))
+            || self.id.eq_ignore_ascii_case(word)
+            || (is_code && self.codes.contains(word))
     }
-}
-
-/// The two halves of a word, cut between two letters.
-fn halves(word: &str) -> (&str, &str) {
-    let middle = word.chars().count() / 2;
-    let at = word.char_indices().nth(middle).map_or(0, |(at, _)| at);
-    word.split_at(at)
-}
-
-/// The last letter of the first half and the first one of the second have changed places.
-fn with_middle_swapped(begin: &str, end: &str) -> String {
-    let (mut first, mut second) = (begin.chars(), end.chars());
-    let (last, next) = (first.next_back(), second.next());
-    let middle = next.into_iter().chain(last);
-    first.as_str().chars().chain(middle).chain(second).collect()
 }
 
 fn contains(name: &str, word: &str) -> bool {
@@ -163,26 +205,25 @@ fn contains(name: &str, word: &str) -> bool {
 
 /// Whether a word of a name begins like another one, but for one letter.
 fn resembles(name: &str, word: &str) -> bool {
-    let word: Vec<char> = word.chars().collect();
-    if word.len() < MISTYPED_CHARS_MIN {
-        return name.contains(&word.iter().collect::<String>());
-    }
-    name.split(|c: char| !c.is_alphanumeric()).any(|part| {
-        let part: Vec<char> = part.chars().collect();
-        let same = word.iter().zip(&part).take_while(|(a, b)| a == b).count();
+    let is_like = |part: &str| {
+        let same = word.chars().zip(part.chars()).take_while(|(a, b)| a == b);
+        let same: usize = same.map(|(letter, _)| letter.len_utf8()).sum();
         let (typed, named) = (&word[same..], &part[same..]);
-        let begins = |named: &[char], typed: &[char]| named.starts_with(typed);
-        let skip = |letters: &'_ [char], n: usize| letters.get(n..).unwrap_or_default().to_vec();
-        let swapped = typed.len() > 1
-            && named.len() > 1
-            && (typed[0], typed[1]) == (named[1], named[0])
-            && begins(&skip(named, 2), &skip(typed, 2));
+        let ((a, typed_rest), (b, named_rest)) = (split_first(typed), split_first(named));
+        let ((c, typed_end), (d, named_end)) = (split_first(typed_rest), split_first(named_rest));
         // Another letter, one too many, one too few, or two in the wrong order.
-        begins(&skip(named, 1), &skip(typed, 1))
-            || begins(named, &skip(typed, 1))
-            || begins(&skip(named, 1), typed)
-            || swapped
-    })
+        named_rest.starts_with(typed_rest)
+            || named.starts_with(typed_rest)
+            || named_rest.starts_with(typed)
+            || ((a, c) == (d, b) && named_end.starts_with(typed_end))
+    };
+    name.contains(word)
+        || (may_be_mistyped(word) && name.split(|c: char| !c.is_alphanumeric()).any(is_like))
+}
+
+fn split_first(text: &str) -> (Option<char>, &str) {
+    let mut letters = text.chars();
+    (letters.next(), letters.as_str())
 }
 
 /// In small letters without accents, and without what parts rows.
@@ -281,5 +322,28 @@ mod tests {
         check("bread", &[]);
         check("", &[]);
         assert_eq!(index.find("401", 2).len(), 2);
+    }
+
+    #[test]
+    fn every_slip_of_one_letter_finds_the_item_on_any_page() {
+        let mut index = ItemIndex::new(BookVersion(1));
+        for n in 0..PAGE_ROWS {
+            index.push(&item(&format!("n{n}"), "Tea", "grocery"));
+        }
+        index.push(&item("TS-RED", "Свежее молоко", "dairy"));
+        let mut typed = vec!["ts-red".to_owned()];
+        let word: Vec<char> = "молоко".chars().collect();
+        for at in 0..word.len() - 1 {
+            let mut slips = [(); 4].map(|()| word.clone());
+            slips[0][at] = 'x';
+            slips[1].insert(at, 'x');
+            slips[2].remove(at);
+            slips[3].swap(at, at + 1);
+            typed.extend(slips.map(String::from_iter));
+        }
+        for words in typed {
+            assert_eq!(index.find(&words, 9), [ItemId::from("TS-RED")], "{words}");
+        }
+        assert_eq!(index.find("tea", usize::MAX).len(), PAGE_ROWS);
     }
 }

@@ -27,8 +27,13 @@ const INDEX_KEPT_FOR: Duration = Duration::from_secs(5);
 
 /// Looks for items in an index that is kept from one letter to the next.
 #[derive(Default)]
-pub struct ItemSearch(Mutex<Option<Kept>>);
+pub struct ItemSearch {
+    kept: Mutex<Option<Kept>>,
+    /// Held while a new index is made. Searches use the old one meanwhile.
+    building: Mutex<()>,
+}
 
+#[derive(Clone)]
 struct Kept {
     index: Arc<ItemIndex>,
     /// When it was made, by the lane's monotonic clock.
@@ -58,13 +63,26 @@ impl ItemSearch {
         state: &StateReader,
         clock: &dyn Clock,
     ) -> Result<Arc<ItemIndex>, LaneError> {
-        let mut kept = self.0.lock().await;
+        let kept = self.kept.lock().await.clone();
+        match kept.filter(|kept| {
+            self.building.try_lock().is_err() || clock.monotonic() < kept.at + INDEX_KEPT_FOR
+        }) {
+            Some(kept) => Ok(kept.index),
+            None => self.refresh(state, clock).await,
+        }
+    }
+
+    /// The index of the items as they are now.
+    pub async fn refresh(
+        &self,
+        state: &StateReader,
+        clock: &dyn Clock,
+    ) -> Result<Arc<ItemIndex>, LaneError> {
+        let _building = self.building.lock().await;
         let version = state.read(|tables| StoreView::new(tables).version())?;
-        let still_good = kept.as_ref().filter(|kept| {
-            kept.index.version == version || clock.monotonic() < kept.at + INDEX_KEPT_FOR
-        });
-        if let Some(kept) = still_good {
-            return Ok(kept.index.clone());
+        let kept = self.kept.lock().await.clone();
+        if let Some(kept) = kept.filter(|kept| kept.index.version == version) {
+            return Ok(kept.index);
         }
         let mut index = ItemIndex::new(version);
         let mut after: Option<ItemId> = None;
@@ -79,7 +97,7 @@ impl ItemSearch {
             tokio::task::yield_now().await;
         }
         let index = Arc::new(index);
-        *kept = Some(Kept {
+        *self.kept.lock().await = Some(Kept {
             index: index.clone(),
             at: clock.monotonic(),
         });

@@ -43,8 +43,14 @@ const PIN: &str = "1357";
 /// As many as a search answers.
 const FOUND: usize = 30;
 const RECORDS_PER_CHANGE: usize = 500;
-/// Beginnings of words are looked for, letter by letter.
-const WORDS: [&str; 6] = [
+/// Looked for letter by letter. The hard ones come first: mistyped, never together, or not there at all.
+const WORDS: [&str; 12] = [
+    "choclate",
+    "smokde tomatos",
+    "organic dark",
+    "quinoa",
+    "4006381333931",
+    "999999",
     "banana",
     "organic milk",
     "900",

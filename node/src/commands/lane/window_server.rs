@@ -126,6 +126,9 @@ impl Host {
                 Some(update) = outbox.recv() => writer.send(&update).await?,
             }
         };
+        // Ends with this connection.
+        let (mut tasks, searched) = (JoinSet::new(), lane.clone());
+        tasks.spawn(async move { searched.keep_search_ready().await });
         let (mut view, mut events) = (lane.view(), lane.events());
         view.mark_changed();
         loop {
