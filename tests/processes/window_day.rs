@@ -127,14 +127,15 @@ fn wait_for(screen: &mut Screen, text: &str) {
     }
 }
 
-/// The codes that paper would carry: of the last receipt, and of the last credit note.
-fn note_codes(screen: &Screen, [receipt_code, note]: &mut [String; 2]) {
+/// The codes that paper would carry: of the last receipt, credit note and gift receipt.
+fn note_codes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]) {
     if let Some(receipt) = screen
         .state()
         .as_ref()
         .and_then(|checkout| checkout.model().receipt.as_ref())
     {
         *receipt_code = receipt.barcode();
+        *gift = receipt.gift_code();
         for tender in &receipt.tenders {
             if let sale::Tender::StoreCredit { number, .. } = tender {
                 note.clone_from(number);
@@ -220,7 +221,7 @@ fn every_path_works_on_real_lanes() {
     ))
     .expect("the script");
     let mut untried: BTreeSet<&str> = Command::NAMES.into_iter().chain(Query::NAMES).collect();
-    let mut codes = <[String; 2]>::default();
+    let mut codes = <[String; 3]>::default();
     for (who, steps) in day
         .lines()
         .filter(|line| !line.starts_with('#'))
@@ -234,7 +235,8 @@ fn every_path_works_on_real_lanes() {
                         &mut screens[lane - 1],
                         &step
                             .replace("RECEIPT", &codes[0])
-                            .replace("NOTE", &codes[1]),
+                            .replace("NOTE", &codes[1])
+                            .replace("GIFT", &codes[2]),
                     );
                     note_codes(&screens[lane - 1], &mut codes);
                 }

@@ -194,7 +194,8 @@ impl Checkout {
         if self.model.sent.is_some() && !self.model.is_slow() {
             later(SLOW_MS);
         }
-        if self.model.lane_down.is_some() && !self.model.outbox.is_empty() {
+        let retries = self.model.lane_down.is_some() && !self.model.outbox.is_empty();
+        if retries || self.model.tiles_due().is_some() {
             later(RETRY_MS);
         }
     }

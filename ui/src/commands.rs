@@ -244,6 +244,8 @@ pub struct CommandInfo {
     pub digits: Option<&'static str>,
     /// Who may do it in a store that sets nothing else.
     pub role: Role,
+    /// Nobody can approve it for others, so they are not offered it.
+    pub is_exclusive: bool,
     /// The commands and queries of a lane that it leads to.
     pub gives: &'static [&'static str],
 }
@@ -258,6 +260,7 @@ const fn row(action: Action, text: &'static str, icon: Icon) -> CommandInfo {
         menus: &[],
         digits: None,
         role: Role::Cashier,
+        is_exclusive: false,
         gives: &[],
     }
 }
@@ -294,6 +297,13 @@ impl CommandInfo {
 
     const fn by(self, role: Role) -> CommandInfo {
         CommandInfo { role, ..self }
+    }
+
+    const fn managers_only(self) -> CommandInfo {
+        CommandInfo {
+            is_exclusive: true,
+            ..self.by(Role::Manager)
+        }
     }
 
     const fn gives(self, gives: &'static [&'static str]) -> CommandInfo {
@@ -373,13 +383,13 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::CloseDay, "do-close-day", Icon::Moon).within(&[Menu::Day]).by(Role::Supervisor).gives(&["close-day"]),
     row(Action::CloseStore, "do-close-store", Icon::Store).within(&[Menu::Day]).by(Role::Manager).gives(&["close-store"]),
     row(Action::Stock, "do-stock", Icon::Package).within(&[Menu::Day]).by(Role::Supervisor).gives(&["stock"]),
-    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).within(&[Menu::Day]).by(Role::Manager).gives(&["exceptions"]),
 
     row(Action::NameItem, "do-name-item", Icon::PackagePlus).within(&[Menu::Day]).by(Role::Supervisor).gives(&["add-item"]),
-    row(Action::Invite, "do-invite", Icon::MonitorUp).within(&[Menu::Day]).by(Role::Manager).gives(&["invite"]),
-    row(Action::ImportGoods, "do-import", Icon::FileInput).within(&[Menu::Day]).by(Role::Manager)
-        .gives(&["goods-files", "import-goods"]),
     row(Action::ConfirmDate, "do-confirm-date", Icon::Sun).within(&[Menu::Day]).gives(&["confirm-date"]),
+    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).within(&[Menu::Day]).managers_only().gives(&["exceptions"]),
+    row(Action::Invite, "do-invite", Icon::MonitorUp).within(&[Menu::Day]).managers_only().gives(&["invite"]),
+    row(Action::ImportGoods, "do-import", Icon::FileInput).within(&[Menu::Day]).managers_only()
+        .gives(&["goods-files", "import-goods"]),
 
     row(Action::GiftCard, "do-gift-card", Icon::Gift).within(&[Menu::Pay]).gives(&["tender", "gift-card"]),
     row(Action::Points, "do-points", Icon::Star).within(&[Menu::Pay]).gives(&["tender"]),
@@ -394,7 +404,7 @@ pub const COMMANDS: &[CommandInfo] = &[
         .gives(&["refund-otherwise"]),
     row(Action::GiveAllBack, "do-give-all-back", Icon::Undo2).within(&[Menu::Pay]).gives(&["cancel-tender"]),
     row(Action::CancelCard, "do-cancel-card", Icon::Ban).gives(&["cancel-card"]),
-    row(Action::LeaveCard, "do-leave-card", Icon::UserCheck).by(Role::Supervisor).gives(&["leave-card"]),
+    row(Action::LeaveCard, "do-leave-card", Icon::UserCheck).within(&[Menu::Pay]).by(Role::Supervisor).gives(&["leave-card"]),
 
     row(Action::OtherCustomer, "do-other-customer", Icon::Users).within(&[Menu::Customer]).gives(&["customers"]),
     row(Action::UnsetCustomer, "do-unset-customer", Icon::X).within(&[Menu::Customer]).gives(&["unset-customer"]),

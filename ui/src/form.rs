@@ -480,7 +480,7 @@ impl Purpose {
             Purpose::RefundOtherwise => vec![f.reason(&["why-no-card", "why-asked", "why-other"])],
             Purpose::LeaveCard => vec![f.reason(&["why-terminal-silent", "why-slip", "why-other"])],
             Purpose::OpenDrawer => vec![f.number("ask-float")],
-            Purpose::AssignDrawer => vec![f.number("ask-employee")],
+            Purpose::AssignDrawer => vec![f.number("ask-cashier")],
             Purpose::NoSale => vec![f.reason(DRAWER_REASONS)],
             Purpose::Drop => vec![f.number("ask-amount")],
             Purpose::PayIn | Purpose::PayOut => {
@@ -612,13 +612,7 @@ impl Purpose {
             Purpose::Price { line } => {
                 price(*line, &text(values, 0), &text(values, 1), text(values, 2))
             }
-            Purpose::PriceReason { line, typed } => {
-                let kind = match typed.ends_with('%') {
-                    true => "line-percent",
-                    false => "price",
-                };
-                price(*line, kind, typed, text(values, 0))
-            }
+            Purpose::PriceReason { line, typed } => price(*line, "price", typed, text(values, 0)),
             Purpose::Tax { line } => Command::OverrideTax {
                 line: *line,
                 tax: text(values, 0).as_str().into(),
@@ -848,6 +842,11 @@ fn with_quantity(typed: &str) -> (Option<String>, String) {
 
 fn price(line: u32, kind: &str, typed: &str, reason: String) -> Command {
     let off = typed.trim_end_matches('%').trim().to_owned();
+    let kind = match (kind, typed.ends_with('%')) {
+        ("sale-amount", true) => "sale-percent",
+        ("price" | "line-amount", true) => "line-percent",
+        _ => kind,
+    };
     let (line, percent, amount) = match kind {
         "line-percent" => (Some(line), Some(off), None),
         "line-amount" => (Some(line), None, Some(off)),

@@ -32,6 +32,8 @@ pub enum Message {
     Cash(Option<String>),
     /// The × beside a part of the sale.
     TakeBack(Part),
+    /// The next page of the parts of a payment.
+    OtherParts,
     /// The × beside a code that was not sold.
     Dismiss(usize),
     /// Somebody who signed in here today.

@@ -79,6 +79,10 @@ pub enum Job {
         action: Action,
         typed: String,
     },
+    /// Sells a line again that was just removed.
+    Restore {
+        line: u32,
+    },
     /// An amount of cash that was touched; none for what is due.
     Cash {
         amount: Option<String>,
@@ -227,8 +231,10 @@ pub struct Model {
     pub warned: bool,
     /// What is done where the same key is pressed again.
     pub confirm: Option<(Action, Job)>,
-    /// What the last key took out, to be brought back by the same key.
-    pub struck: Option<Command>,
+    /// The line that the last key took out, to be brought back by the same key.
+    pub struck: Option<u32>,
+    /// When a part of the sale was last handed back, in milliseconds since the window opened.
+    pub taken_back_ms: u64,
     pub pending: Option<PendingApproval>,
     /// The cash that the customer gets back once the lane has given up a payment.
     pub giving_back: Option<Money>,
@@ -242,6 +248,8 @@ pub struct Model {
     pub fresh: Option<u32>,
     /// By how much the lines are pulled down, and how far a text is scrolled, in points.
     pub scrolled: f32,
+    /// Which page of the parts of a payment is shown, from the newest.
+    pub parts_page: usize,
     /// What is known of the customer of the sale.
     pub customer: Option<Box<CustomerKnown>>,
     /// What naming the customer took off the sale, until that is said.
@@ -250,6 +258,8 @@ pub struct Model {
     pub tiles: Vec<(String, Vec<ItemFound>)>,
     /// The items of this version have their tiles.
     pub tiles_of: Option<u64>,
+    /// Until when tiles are not asked for again, in milliseconds since the window opened.
+    pub tiles_kept_ms: u64,
     /// Which page of tiles is shown; none for the keypad.
     pub page: Option<usize>,
     pub look: Look,
@@ -397,6 +407,7 @@ impl Model {
     pub fn is_meant(&self, message: &Message) -> bool {
         let since_ms = match message {
             Message::Pick(_) | Message::TakeGoodsBack(_) => self.asked_ms,
+            Message::TakeBack(_) => self.taken_back_ms,
             Message::Typed(_)
             | Message::Sell(_)
             | Message::Page(_)
@@ -434,6 +445,14 @@ impl Model {
         self.receipt.as_deref().or(register.last_receipt.as_deref())
     }
 
+    /// What the lane calls that receipt. Another store's may have the number of one of this store's.
+    pub fn receipt_name(&self) -> Option<String> {
+        match self.panels.last() {
+            Some(Panel::Receipt(of)) => Some(of.found.name.clone()),
+            _ => self.receipt_in_hand().map(|receipt| receipt.id.clone()),
+        }
+    }
+
     /// In which the lane answers and prints, and the window speaks.
     pub fn language(&self) -> Language {
         if let Some(opening) = &self.opening {
@@ -456,7 +475,7 @@ impl Model {
                 .map(|view| view.receipt_footer.clone())
                 .unwrap_or_default(),
             language: self.language(),
-            kind: PrintKind::Reprint,
+            kind: PrintKind::Original,
             // A screen shows no pictures.
             ..ReceiptStyle::default()
         };
@@ -472,6 +491,11 @@ impl Model {
             _ => None,
         });
         codes.collect()
+    }
+
+    /// The version of the items, if the tiles are of another.
+    pub fn tiles_due(&self) -> Option<u64> {
+        Some(self.view.as_ref()?.status.book_version).filter(|book| self.tiles_of != Some(*book))
     }
 
     /// Whether a command has been on its way long enough to say so.

@@ -6,7 +6,7 @@ use api::{ReceiptFound, Ticket};
 use catalog::CustomerId;
 
 use crate::commands::{Action, Menu};
-use crate::form::Form;
+use crate::form::{Form, Purpose};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Panel {
@@ -30,6 +30,19 @@ pub enum Panel {
     },
     /// What each key does.
     Help,
+}
+
+impl Panel {
+    /// The command that somebody is asked to approve here.
+    pub fn approval(&self) -> Option<&sale::Command> {
+        match self {
+            Panel::Form(Form {
+                purpose: Purpose::Approval { command },
+                ..
+            }) => Some(command),
+            _ => None,
+        }
+    }
 }
 
 /// What a list is of.
@@ -174,12 +187,10 @@ impl Returning {
     /// The place of a line that sold this code and has something left to mark.
     pub fn place_of(&self, code: &str) -> Option<usize> {
         self.found.returns.iter().position(|left| {
-            let is_it = self
-                .found
-                .receipt
-                .lines
-                .iter()
-                .any(|line| line.number == left.line && line.code == code);
+            let is_it = self.found.receipt.lines.iter().any(|line| {
+                line.number == left.line
+                    && line.code.trim_start_matches('0') == code.trim_start_matches('0')
+            });
             is_it && self.back.get(&left.line).copied().unwrap_or(0) < left.left_milli
         })
     }

@@ -19,7 +19,9 @@ use sale::{Command, Refusal};
 use crate::commands::{Action, Situation, info};
 use crate::form::{FieldKind, Form, Purpose};
 use crate::message::{Effect, Message, Sound};
-use crate::model::{Job, Model, Notice, NoticeKind, OUTBOX_MAX, PEOPLE_MAX, Queued, Sent};
+use crate::model::{
+    Job, Model, Notice, NoticeKind, OUTBOX_MAX, PEOPLE_MAX, Queued, RETRY_MS, Sent,
+};
 use crate::panel::Panel;
 use crate::words::fill;
 
@@ -37,6 +39,16 @@ const ROW_POINTS: f32 = 20.0;
 /// Takes one message in. The only place in which a model changes.
 pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     let before = stands_there(model);
+    if matches!(
+        message,
+        Message::MarkLine(_)
+            | Message::Sell(_)
+            | Message::Cash(_)
+            | Message::Pick(_)
+            | Message::DoToNewest(_)
+    ) {
+        model.struck = None;
+    }
     match message {
         Message::Typed(text) => typed(model, &text),
         Message::Do(action) => pressed(model, action),
@@ -58,6 +70,7 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         Message::NameItem(code) => open_form(model, Purpose::NewItem { code }),
         Message::Cash(amount) => pay::touched(model, amount),
         Message::TakeBack(part) => pay::take_back(model, part),
+        Message::OtherParts => model.parts_page += 1,
         Message::Dismiss(place) => dismiss(model, place),
         Message::SignInAs(number) => model.signing_in = Some(number),
         Message::CloseAsked => open_form(model, Purpose::CloseWindow),
@@ -65,8 +78,16 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
             model.look.customer_display = false;
             tell(model, "told-no-second-screen", &[], "");
         }
-        Message::Lane(update) => answers::take(model, update),
+        Message::Lane(update) => from_lane(model, update),
         Message::Clock(ms) => model.clock_ms = ms,
+    }
+    // A large import changes the items many times a second.
+    if let Some(book) = model
+        .tiles_due()
+        .filter(|_| model.clock_ms >= model.tiles_kept_ms)
+    {
+        (model.tiles_of, model.tiles_kept_ms) = (Some(book), model.clock_ms + RETRY_MS);
+        ask(model, Query::Tiles);
     }
     pump(model);
     let now = stands_there(model);
@@ -104,6 +125,7 @@ fn pump(model: &mut Model) {
             Job::Ask(query) => {
                 ask(model, query);
             }
+            Job::Restore { line } => functions::restore(model, line),
             Job::Cash { amount } => pay::cash(model, amount, true),
             Job::Press { action, typed } => press_later(model, action, &typed),
         }
@@ -121,12 +143,58 @@ fn waits_for_card(model: &Model) -> bool {
     is_scan && model.card().is_some()
 }
 
+/// These overtake the scans that wait for a card payment to end.
+fn ends_card_payment(command: &Command) -> bool {
+    match command {
+        Command::Approved { command, .. } => ends_card_payment(command),
+        _ => matches!(command, Command::CancelCard | Command::LeaveCard { .. }),
+    }
+}
+
+/// Whether what is typed answers a key that still waits for its turn, as the 3 of F3, 3, Enter does.
+fn is_typed_ahead(model: &Model) -> bool {
+    let Some(Job::Press { action, typed }) = model.outbox.back().map(|queued| &queued.job) else {
+        return false;
+    };
+    let asks = *action == Action::Price
+        || (matches!(action, Action::Quantity | Action::Total) && typed.is_empty());
+    asks && model.question.is_none()
+        && model.panels.is_empty()
+        && !model.locked
+        && !crate::entry::is_barcode(model.entry.text())
+}
+
+/// Keys that were meant for goods that were not sold must not change the line before them.
+fn drop_line_keys(model: &mut Model) {
+    while let Some(Job::Press {
+        action: Action::Quantity | Action::Strike | Action::Price | Action::Submit,
+        ..
+    }) = model.outbox.front().map(|queued| &queued.job)
+    {
+        model.outbox.pop_front();
+    }
+}
+
+/// News from the lane may come in the middle of a code, which goes on.
+fn from_lane(model: &mut Model, update: api::Update) {
+    let sells = matches!(
+        model.place(),
+        Situation::Sale | Situation::Paying | Situation::Change
+    );
+    let typing = sells.then(|| model.entry.clone());
+    answers::take(model, update);
+    if let Some(typing) = typing.filter(|_| model.signed_in()) {
+        model.entry = typing;
+    }
+}
+
 /// A key that was pressed while the lane was busy; what is typed meanwhile stays.
 fn press_later(model: &mut Model, action: Action, typed: &str) {
     let meanwhile = model.entry.take();
     model.entry.push(typed);
     match action {
         Action::Strike => functions::strike(model, None),
+        Action::Submit => enter::submit(model),
         _ => functions::act(model, action),
     }
     if model.entry.text() == typed {
@@ -179,10 +247,14 @@ fn queue(model: &mut Model, job: Job) {
         let (message, hint) = (model.say("told-full"), model.say("told-full-hint"));
         return notify(model, NoticeKind::Failed, message, hint);
     }
+    let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
     let queued = Queued {
         job,
         stamp: model.stamp,
     };
+    if is_urgent {
+        return model.outbox.push_front(queued);
+    }
     match &mut model.turn {
         Some(place) => {
             let at = (*place).min(model.outbox.len());
@@ -270,7 +342,10 @@ fn pressed(model: &mut Model, action: Action) {
         return notify(model, NoticeKind::Refused, message, "");
     }
     let is_busy = model.sent.is_some() || !model.outbox.is_empty();
-    if is_busy && struck.is_none() && functions::wants_its_turn(action) {
+    let is_undo = action == Action::Strike && struck.is_some();
+    let waits =
+        functions::wants_its_turn(action) || (action == Action::Submit && is_typed_ahead(model));
+    if is_busy && waits && !is_undo {
         let typed = model.entry.take();
         if model.is_finding() {
             model.panels.pop();
@@ -311,6 +386,14 @@ fn open_form(model: &mut Model, purpose: Purpose) {
     open(model, Panel::Form(Form::new(purpose)));
 }
 
+/// Closes one approval. Others that wait, as for the further lines of a return, stay open.
+fn close_approval(model: &mut Model, done: &Command) {
+    model.entry.clear();
+    model
+        .panels
+        .retain(|panel| panel.approval().is_some_and(|command| command != done));
+}
+
 /// Back to the tiles.
 fn close_panels(model: &mut Model) {
     model.panels.clear();
@@ -325,7 +408,9 @@ fn back(model: &mut Model) {
         return lists::look(model);
     }
     match place {
-        Situation::Starting | Situation::Locked => {}
+        Situation::Starting => {}
+        // Between the cashier's PIN and a supervisor's number.
+        Situation::Locked => model.signing_in = model.signing_in.is_none().then(String::new),
         Situation::FirstRun => first_run::back(model),
         Situation::SignIn => model.signing_in = None,
         Situation::Question => leave_out(model),
@@ -364,6 +449,7 @@ fn back_in_sale(model: &mut Model) {
 /// The item that was asked about is not sold.
 fn leave_out(model: &mut Model) {
     if let Some(question) = model.question.take() {
+        drop_line_keys(model);
         tell(
             model,
             "told-left-out",

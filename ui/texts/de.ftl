@@ -133,6 +133,7 @@ ask-cheque = Nummer des Schecks
 ask-currency = Welche Währung?
 ask-tender = Womit bezahlt?
 ask-float = Wie viel ist zu Beginn darin?
+ask-cashier = Nummer der Kassenkraft
 ask-employee = Ihre Nummer
 ask-sure = Sicher?
 ask-stock-note = Lieferschein, Grund oder Markt
@@ -227,6 +228,9 @@ told-cash-moved = Notiert: { $amount }
 told-counted = Lade gezählt und geschlossen.
 told-drawer-open = Die Lade ist offen.
 told-float = Die Kasse beginnt mit { $amount }
+told-enter-again = Bitte neu erfassen: { $item }
+told-not-on-receipt = Davon steht nichts mehr auf diesem Bon. Zeile antippen, oder zurück zum Verkauf.
+supervisor = Aufsicht
 told-done = Erledigt.
 told-no-second-screen = Zweiten Bildschirm anschließen und die Kasse neu starten.
 told-day-closed = Der Tag ist abgeschlossen.
@@ -288,6 +292,8 @@ lines = { $count ->
     [one] { $count } Zeile
    *[other] { $count } Zeilen
 }
+other-parts = Weitere Teile
+would-save = spart { $amount }
 saved = gespart { $amount }
 tax = Steuer { $amount }
 deposit = Pfand { $amount }

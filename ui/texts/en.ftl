@@ -133,6 +133,7 @@ ask-cheque = Number of the cheque
 ask-currency = Which currency?
 ask-tender = Paid with what?
 ask-float = How much is in it to begin with?
+ask-cashier = The cashier's number
 ask-employee = Your number
 ask-sure = Sure?
 ask-stock-note = Delivery note, reason or store
@@ -227,6 +228,9 @@ told-cash-moved = Noted: { $amount }
 told-counted = The drawer is counted and closed.
 told-drawer-open = The drawer is open.
 told-float = The drawer begins with { $amount }
+told-enter-again = Enter it again: { $item }
+told-not-on-receipt = This receipt has no more of that. Touch the line, or go back to sell.
+supervisor = Supervisor
 told-done = Done.
 told-no-second-screen = Plug in a second screen and restart the register.
 told-day-closed = The day is closed.
@@ -288,6 +292,8 @@ lines = { $count ->
     [one] { $count } line
    *[other] { $count } lines
 }
+other-parts = Other parts
+would-save = saves { $amount }
 saved = saved { $amount }
 tax = tax { $amount }
 deposit = deposit { $amount }

@@ -133,6 +133,7 @@ ask-cheque = Número del cheque
 ask-currency = ¿Qué divisa?
 ask-tender = ¿Con qué paga?
 ask-float = ¿Cuánto hay al empezar?
+ask-cashier = Número del cajero
 ask-employee = Su número
 ask-sure = ¿Seguro?
 ask-stock-note = Albarán, motivo o tienda
@@ -227,6 +228,9 @@ told-cash-moved = Anotado: { $amount }
 told-counted = Cajón contado y cerrado.
 told-drawer-open = El cajón está abierto.
 told-float = La caja empieza con { $amount }
+told-enter-again = Regístrelo de nuevo: { $item }
+told-not-on-receipt = Este ticket no tiene más de eso. Toque la línea, o vuelva a la venta.
+supervisor = Supervisor
 told-done = Hecho.
 told-no-second-screen = Conecte una segunda pantalla y reinicie la caja.
 told-day-closed = Día cerrado.
@@ -288,6 +292,8 @@ lines = { $count ->
     [one] { $count } línea
    *[other] { $count } líneas
 }
+other-parts = Otros pagos
+would-save = ahorra { $amount }
 saved = ahorro { $amount }
 tax = impuesto { $amount }
 deposit = depósito { $amount }

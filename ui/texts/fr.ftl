@@ -133,6 +133,7 @@ ask-cheque = Numéro du chèque
 ask-currency = Quelle devise ?
 ask-tender = Payé comment ?
 ask-float = Combien au départ ?
+ask-cashier = Numéro du caissier
 ask-employee = Votre numéro
 ask-sure = Sûr ?
 ask-stock-note = Bon, raison ou magasin
@@ -227,6 +228,9 @@ told-cash-moved = Noté : { $amount }
 told-counted = Tiroir compté et fermé.
 told-drawer-open = Le tiroir est ouvert.
 told-float = Le tiroir commence avec { $amount }
+told-enter-again = À saisir de nouveau : { $item }
+told-not-on-receipt = Ce ticket n'en contient plus. Touchez la ligne, ou revenez à la vente.
+supervisor = Responsable
 told-done = Fait.
 told-no-second-screen = Branchez un second écran et redémarrez la caisse.
 told-day-closed = Journée clôturée.
@@ -288,6 +292,8 @@ lines = { $count ->
     [one] { $count } ligne
    *[other] { $count } lignes
 }
+other-parts = Autres paiements
+would-save = économise { $amount }
 saved = économisé { $amount }
 tax = taxe { $amount }
 deposit = consigne { $amount }

@@ -85,6 +85,10 @@ pub enum Update {
     Happened(Box<Event>),
     /// Something has to be done before anything can be sold.
     FirstRun(FirstRun),
+    /// It was done elsewhere, as by an import of employees.
+    FirstRunOver,
+    /// A Z report that was just made, as it stands on paper.
+    ReportZ(String),
     /// The answer to a query.
     Reply {
         ticket: Ticket,

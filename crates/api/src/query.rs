@@ -112,7 +112,7 @@ pub enum Query {
         code: String,
         lane_name: String,
     },
-    /// Whether a PIN is that of an employee.
+    /// Whether a PIN or a badge unlocks the register: that of its cashier, or of a supervisor.
     Prove {
         employee: EmployeeId,
         pin: Pin,
@@ -282,6 +282,9 @@ pub struct CustomerFound {
     pub customer: CustomerId,
     /// As they are written in commands; those of which nothing is known are left out.
     pub fields: BTreeMap<CustomerField, String>,
+    /// How much less the open sale would cost them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saves: Option<Money>,
 }
 
 impl From<Customer> for CustomerFound {
@@ -291,6 +294,7 @@ impl From<Customer> for CustomerFound {
         CustomerFound {
             fields: fields.collect(),
             customer: customer.id,
+            saves: None,
         }
     }
 }
@@ -343,6 +347,8 @@ impl From<Receipt> for PurchaseSummary {
 pub struct ReceiptFound {
     #[serde(flatten)]
     pub receipt: Receipt,
+    /// What commands call it: with the mark of another store, or as the gift receipt that was shown.
+    pub name: String,
     /// Of each line that sold something.
     pub returns: Vec<LineLeft>,
     /// Of what paid for it, in the order in which money goes back.
@@ -367,6 +373,19 @@ pub struct TenderLeft {
     pub left: Money,
 }
 
+impl ReceiptFound {
+    /// As it is for the paper that was shown: a present comes back for store credit.
+    pub fn shown_as(mut self, code: &str) -> ReceiptFound {
+        if sale::ReceiptCode::is_gift(code) {
+            self.name = sale::ReceiptCode::gift_name(&self.name);
+            for refund in &mut self.refunds {
+                "store-credit".clone_into(&mut refund.back_as);
+            }
+        }
+        self
+    }
+}
+
 impl From<&sale::SoldReceipt> for ReceiptFound {
     fn from(sold: &sale::SoldReceipt) -> ReceiptFound {
         let receipt = &sold.receipt;
@@ -378,6 +397,7 @@ impl From<&sale::SoldReceipt> for ReceiptFound {
             left: Money::from_minor(with.left_minor, receipt.change.currency()),
         });
         ReceiptFound {
+            name: sold.name(),
             returns: returns
                 .map(|line| LineLeft {
                     line: line.number,

@@ -42,7 +42,9 @@ impl Lane {
             Query::Receipt { receipt } => {
                 let found = self.receipt_of_any_store(&receipt).await;
                 let (sold, _) = found.map_err(|error| self.not_kept(&error))?;
-                Ok(QueryReply::Receipt(Box::new(ReceiptFound::from(&sold))))
+                Ok(QueryReply::Receipt(Box::new(
+                    ReceiptFound::from(&sold).shown_as(&receipt),
+                )))
             }
             Query::Slips => self.slips(),
             Query::GiftCard { number } => match self.gift_card_balance(&number)? {
@@ -85,11 +87,26 @@ impl Lane {
             | Query::ImportGoods { .. } => {
                 Err(unavailable("Only a register's own window can ask that."))
             }
-            Query::Prove { employee, pin } => {
-                let proved = self.prove(&employee, &pin, Role::Cashier).await?;
-                Ok(QueryReply::Proved(proved.name))
-            }
+            Query::Prove { employee, pin } => self.unlock(employee, &pin).await,
         }
+    }
+
+    async fn unlock(
+        &self,
+        employee: catalog::EmployeeId,
+        pin: &sale::Pin,
+    ) -> Result<QueryReply, Problem> {
+        let holder = self.read(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
+        let employee = holder
+            .map_err(unavailable)?
+            .map_or(employee, |holder| holder.id);
+        let least = match self.working().cashier {
+            Some(cashier) if cashier.employee == employee => Role::Cashier,
+            _ => Role::Supervisor,
+        };
+        Ok(QueryReply::Proved(
+            self.prove(&employee, pin, least).await?.name,
+        ))
     }
 
     async fn print_paper(&self, receipt: &str, paper: Paper) -> Result<QueryReply, Problem> {
@@ -232,7 +249,14 @@ impl Lane {
         let found = self.customers(words).await.map_err(unavailable)?;
         self.viewing(found.iter().map(|one| one.id.clone()).collect())
             .await?;
-        Ok(found.into_iter().map(CustomerFound::from).collect())
+        self.consult(|register, context| {
+            let found = found.into_iter().map(|one| CustomerFound {
+                saves: sale::saving_for(register, &one.id, context),
+                ..one.into()
+            });
+            found.collect()
+        })
+        .map_err(unavailable)
     }
 
     /// The customer for whom a number stands, with what they bought.

@@ -86,7 +86,7 @@ pub use price::{
     LineTotal, PointsTotal, PromotionTotal, TaxTotal, Totals, basket_of, hints, price, shopper_of,
     why,
 };
-pub use price_check::{PriceCheck, price_check};
+pub use price_check::{PriceCheck, price_check, saving_for};
 pub use printed_coupons::PrintedCoupon;
 pub use promotions::{GivenBefore, Hint, Lacks, PromotionVerdict};
 pub use receipt::{Receipt, ReceiptDetail};

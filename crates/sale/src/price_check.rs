@@ -4,7 +4,7 @@
 //! sale if there is one, but without its coupons and manual discounts. Goods that a scan would refuse are
 //! refused here, too; an age or a serial number is not asked for.
 
-use catalog::{BookVersion, ItemId};
+use catalog::{BookVersion, CustomerId, ItemId};
 use money::{Money, Quantity};
 use promotions::Hint;
 use schemars::JsonSchema;
@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::scan::{FoundItem, find_item, line_for, may_be_sold};
 use crate::{
-    Cart, CartId, CartPhase, Context, CustomerSnapshot, Line, Refusal, Register, SoldAt, Terms,
-    Totals, drawer, goods, hints, kits, limits, price, terms,
+    Cart, CartId, CartPhase, Command, Context, CustomerSnapshot, Line, Refusal, Register, SoldAt,
+    Terms, Totals, decide, drawer, evolve, goods, hints, kits, limits, price, terms,
 };
 
 /// The current price of an item at a lane.
@@ -95,6 +95,28 @@ pub fn price_check(
         lines: cart.lines,
         totals,
     })
+}
+
+/// How much less the open sale would cost for a customer; `None` if it would not. Changes nothing.
+pub fn saving_for(register: &Register, customer: &CustomerId, ctx: &Context<'_>) -> Option<Money> {
+    let currency = ctx.reference.settings().currency;
+    let total = |register: &Register| {
+        Some(
+            price(
+                register.working().cart.as_ref()?,
+                ctx.book,
+                ctx.now,
+                currency,
+            )
+            .total,
+        )
+    };
+    let (before, mut after) = (total(register)?, register.clone());
+    let customer = customer.clone();
+    for event in decide(register, &Command::SetCustomer { customer }, ctx).ok()? {
+        evolve(&mut after, &event);
+    }
+    Some(before - total(&after)?).filter(|saving| saving.minor() > 0)
 }
 
 /// One kilogram or pound of weighed goods, unless the code contains a weight or a price.

@@ -119,6 +119,7 @@ fn eva_lind() -> CustomerFound {
     ];
     CustomerFound {
         customer: "900017".into(),
+        saves: None,
         fields: fields.map(|(field, text)| (field, text.to_owned())).into(),
     }
 }
@@ -250,6 +251,7 @@ impl Reference for Store {
         let (name, role, pin) = match id.0.as_str() {
             "101" => ("Ann Miller", Role::Cashier, "1234"),
             "201" => ("Sam Ortega", Role::Supervisor, "2222"),
+            "401" => ("Mia Novak", Role::Manager, "4444"),
             _ => return None,
         };
         Some(Employee {
@@ -516,9 +518,9 @@ impl Inside {
                 let eva = "Eva Lind 900017 5550123"
                     .to_lowercase()
                     .contains(&words.to_lowercase());
-                Ok(QueryReply::Customers(
-                    eva.then(eva_lind).into_iter().collect(),
-                ))
+                let mut found = eva_lind();
+                found.saves = sale::saving_for(&self.register, &found.customer, &self.context());
+                Ok(QueryReply::Customers(Vec::from_iter(eva.then_some(found))))
             }
             Query::Customer { .. } => Ok(QueryReply::Customer(Box::new(CustomerKnown {
                 found: eva_lind(),
@@ -624,7 +626,11 @@ impl Inside {
                 self.is_new = false;
                 Ok(QueryReply::Joined)
             }
-            Query::Prove { employee, pin } => match self.store.employee(&employee) {
+            Query::Prove { employee, pin } => match self
+                .store
+                .badge_holder(&pin.0)
+                .or_else(|| self.store.employee(&employee))
+            {
                 Some(known)
                     if known.pin_hash == pin.0
                         || self.store.badge_holder(&pin.0).as_ref() == Some(&known) =>

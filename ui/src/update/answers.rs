@@ -25,6 +25,14 @@ pub(super) fn take(model: &mut Model, update: Update) {
         Update::View(view) => shown(model, view),
         Update::Answer { ticket, answer } => answered(model, ticket, answer),
         Update::FirstRun(kind) => first_run::begin(model, kind),
+        Update::FirstRunOver => first_run::joined(model),
+        Update::ReportZ(text) => super::open(
+            model,
+            Panel::Text {
+                title: "do-report-z",
+                text,
+            },
+        ),
         Update::Reply { ticket, reply } => replies::take(model, ticket, reply),
         Update::Happened(event) => card_answered(model, &event),
     }
@@ -69,7 +77,6 @@ fn shown(model: &mut Model, view: Arc<LaneView>) {
     let was_stopped = model.is_stopped();
     let customer_before = customer_of(model);
     let due_before = model.due();
-    let book = view.status.book_version;
     model.view = Some(view);
     model.view_at_ms = model.clock_ms;
     model.lane_down = None;
@@ -95,10 +102,6 @@ fn shown(model: &mut Model, view: Arc<LaneView>) {
         if let Some(customer) = customer {
             ask(model, Query::Customer { customer });
         }
-    }
-    if model.tiles_of != Some(book) {
-        model.tiles_of = Some(book);
-        ask(model, Query::Tiles);
     }
     still_asked(model);
 }
@@ -140,12 +143,12 @@ fn still_asked(model: &mut Model) {
         return ask_others(model, pending.command, pending.reason);
     }
     if !pending.disturbed {
-        let is_its = |panel: &Panel| match panel {
-            Panel::Form(form) => matches!(form.purpose, Purpose::Approval { .. }),
-            _ => false,
-        };
-        if model.panels.iter().any(is_its) {
-            super::close_panels(model);
+        if model.panels.iter().any(|panel| panel.approval().is_some()) {
+            super::close_approval(model, &pending.command);
+        }
+        let next = model.panels.last().and_then(Panel::approval).cloned();
+        if let Some(next) = next.filter(has_reason) {
+            ask_others(model, next, String::new());
         }
         tell(model, "told-approved", &[], "");
     }
@@ -238,6 +241,7 @@ fn happened(model: &mut Model, event: &Event) {
             model.pending = None;
         }
         Event::TendersReturned { .. } => model.paying = false,
+        Event::Tendered { .. } => model.parts_page = 0,
         Event::Completed { receipt, .. } => paid(model, receipt.clone()),
         Event::Training { event } => happened(model, event),
         Event::TrainingBegun { .. } | Event::TrainingEnded { .. } => {
@@ -368,6 +372,7 @@ fn day_words(model: &mut Model, event: &Event) {
 
 fn refused(model: &mut Model, sent: Sent, refusal: Refusal, message: &str, hint: &str) {
     let stamp = sent.stamp;
+    model.struck = None;
     if let Some(question) = question(model, &sent.command, &refusal, stamp) {
         sound(model, Sound::Question);
         let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
@@ -491,6 +496,7 @@ fn is_about_goods(refusal: &Refusal) -> bool {
 
 /// It stays in sight until it is sold or put away.
 fn keep_refused(model: &mut Model, code: &str, why: String, is_unknown: bool) {
+    super::drop_line_keys(model);
     model.refused.retain(|refused| refused.code != code);
     model.refused.push(RefusedScan {
         code: code.to_owned(),
@@ -525,11 +531,23 @@ fn may_be_approved(model: &mut Model, command: Command, refusal: &Refusal) {
     }
 }
 
+fn takes_goods(command: &Command) -> bool {
+    match command {
+        Command::Approved { command, .. } => takes_goods(command),
+        _ => matches!(
+            command,
+            Command::Scan { .. }
+                | Command::Sell { .. }
+                | Command::Return { .. }
+                | Command::ReturnUnreceipted { .. }
+        ),
+    }
+}
+
 /// The question that a refused scan or sale leads to, where the item lacks something.
 fn question(model: &Model, command: &Command, refusal: &Refusal, stamp: u64) -> Option<Question> {
-    let is_sale = matches!(command, Command::Scan { .. } | Command::Sell { .. });
     let (lack, description) = match refusal {
-        _ if !is_sale => return None,
+        _ if !takes_goods(command) => return None,
         Refusal::AgeCheck {
             description, years, ..
         } => (

@@ -97,7 +97,7 @@ fn sign_in(model: &mut Model) {
     }
 }
 
-/// Whoever locked the lane goes on with their PIN.
+/// Whoever locked the lane goes on with their PIN, a supervisor with their number and PIN.
 fn unlock(model: &mut Model) {
     let pin = Pin(model.entry.take().trim().to_owned());
     let cashier = model
@@ -107,8 +107,15 @@ fn unlock(model: &mut Model) {
     let Some(employee) = cashier.map(|cashier| cashier.employee.clone()) else {
         return;
     };
-    if !pin.0.is_empty() {
-        await_answer(model, Query::Prove { employee, pin });
+    if pin.0.is_empty() {
+        return;
+    }
+    match model.signing_in.take() {
+        Some(number) if number.is_empty() && !pin.is_badge() => model.signing_in = Some(pin.0),
+        number => {
+            let employee = number.map_or(employee, catalog::EmployeeId);
+            await_answer(model, Query::Prove { employee, pin });
+        }
     }
 }
 
@@ -230,8 +237,25 @@ fn answered(model: &mut Model, text: Option<String>) {
     else {
         return;
     };
-    match &mut sell {
+    complete(&mut sell, &lack, text);
+    answers::first(model, sell, stamp);
+}
+
+fn complete(command: &mut Command, lack: &Lack, text: Option<String>) {
+    match command {
+        Command::Approved { command, .. } => complete(command, lack, text),
         Command::Scan { quantity, .. } => *quantity = text,
+        Command::Return { serial, .. } => *serial = text,
+        Command::ReturnUnreceipted {
+            quantity,
+            price,
+            serial,
+            ..
+        } => match lack {
+            Lack::Price => *price = text,
+            Lack::Weight(_) => *quantity = text,
+            _ => *serial = text,
+        },
         Command::Sell {
             quantity,
             price,
@@ -249,7 +273,6 @@ fn answered(model: &mut Model, text: Option<String>) {
         },
         _ => {}
     }
-    answers::first(model, sell, stamp);
 }
 
 fn panel(model: &mut Model) {
@@ -267,11 +290,13 @@ fn panel(model: &mut Model) {
             _ if text.is_empty() => take_goods_back(model),
             _ => match of.place_of(&text) {
                 Some(place) => pick(model, place),
-                // Marked already: goods that come back must not be sold instead.
-                None if of.found.receipt.lines.iter().any(|line| line.code == text) => {
-                    model.entry.clear()
+                None if sale::is_bearer_code(&text) => over_panel(model),
+                // Goods that come back must not be sold instead.
+                None => {
+                    model.entry.clear();
+                    sound(model, Sound::Question);
+                    tell(model, "told-not-on-receipt", &[], "");
                 }
-                None => over_panel(model),
             },
         },
         Some(Panel::Calibration { width }) if text.is_empty() => {
@@ -306,7 +331,13 @@ fn answer_list(model: &mut Model, list: &Listing, text: &str) {
     let chosen = list.rows.get(list.chosen).map(|row| row.pick.clone());
     match (&list.of, chosen) {
         // What is typed may be a code after all: only where it is none, the goods of that name are meant.
-        (ListOf::Items { as_typed: true, .. }, chosen) => {
+        (ListOf::Items { as_typed: true, .. }, mut chosen) => {
+            // The rows are those of fewer letters: only one that has them all is meant.
+            if let (Some(_), ItemEntry::Code { code, .. }) = (list.ticket, parse(text)) {
+                let mut rows = list.rows.iter();
+                let row = rows.find(|row| row.title.to_lowercase().contains(&code.to_lowercase()));
+                chosen = row.map(|row| row.pick.clone());
+            }
             if let (ItemEntry::Code { code, .. }, Some(Pick::Sell(meant))) = (parse(text), chosen) {
                 model.meant = Some((code, meant));
             }
@@ -380,7 +411,10 @@ fn fill_in(model: &mut Model, value: String) {
         return on_the_way(model, &form);
     }
     let form = form.clone();
-    close_panels(model);
+    match &form.purpose {
+        Purpose::Approval { command } => super::close_approval(model, command),
+        _ => close_panels(model),
+    }
     if let Purpose::Quantity { line } = form.purpose
         && let Some(quantity) = form.values.first()
     {
@@ -423,7 +457,7 @@ fn on_the_way(model: &mut Model, form: &Form) {
 
 /// Something that is offered was chosen, by touch or by its number.
 pub(super) fn pick(model: &mut Model, place: usize) {
-    model.entry.clear();
+    let typed = parse(&model.entry.take());
     if let Some(Question {
         lack: Lack::Age { years, .. },
         ..
@@ -456,8 +490,15 @@ pub(super) fn pick(model: &mut Model, place: usize) {
             }
         }
         Some(Panel::List(list)) => {
-            let quantity = match &list.of {
-                ListOf::Items { quantity, .. } => quantity.clone(),
+            let quantity = match (&list.of, typed) {
+                (
+                    _,
+                    ItemEntry::Code {
+                        quantity: Some(typed),
+                        ..
+                    },
+                ) => Some(typed),
+                (ListOf::Items { quantity, .. }, _) => quantity.clone(),
                 _ => None,
             };
             let pick = list.rows.get(place).map(|row| row.pick.clone());
@@ -511,7 +552,7 @@ pub(super) fn take_goods_back(model: &mut Model) {
     let Some(Panel::Receipt(of)) = model.panels.last() else {
         return lists::look(model);
     };
-    let (receipt, lines) = (of.found.receipt.id.clone(), of.lines());
+    let (receipt, lines) = (of.found.name.clone(), of.lines());
     match lines.is_empty() {
         true => tell(model, "told-mark-goods", &[], ""),
         false => open_form(model, Purpose::Return { receipt, lines }),

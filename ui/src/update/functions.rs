@@ -14,6 +14,7 @@ use crate::panel::{ListOf, Panel};
 
 /// From how many pieces on a quantity is asked about once more.
 const PIECES_LIKELY_MAX: f64 = 99.0;
+const GTIN_DIGITS_MAX: usize = 14;
 
 pub(super) fn act(model: &mut Model, action: Action) {
     match action {
@@ -51,7 +52,7 @@ pub(super) fn act(model: &mut Model, action: Action) {
             None => refuse(model, &Refusal::NoCustomer),
         },
         Action::ReportX => await_answer(model, Query::ReportX),
-        Action::LastReceipt => match model.receipt_in_hand().map(|receipt| receipt.id.clone()) {
+        Action::LastReceipt => match model.receipt_name() {
             Some(receipt) => await_answer(model, Query::Receipt { receipt }),
             None => tell(model, "told-no-receipt", &[], ""),
         },
@@ -81,6 +82,7 @@ fn window(model: &mut Model, action: Action) {
         Action::Fullscreen => model.effects.push(Effect::ToggleFullscreen),
         Action::Lock => {
             close_panels(model);
+            model.signing_in = None;
             model.locked = true;
         }
         Action::CustomerDisplay => model.look.customer_display = !model.look.customer_display,
@@ -195,10 +197,8 @@ fn ask_first(model: &mut Model, action: Action) {
         }
         (Action::ReturnLoose, ..) => Purpose::ReturnLoose,
         (Action::Empties, ..) => Purpose::Empties,
-        (Action::VoidReceipt, ..) => match model.receipt_in_hand() {
-            Some(receipt) => Purpose::VoidReceipt {
-                receipt: receipt.id.clone(),
-            },
+        (Action::VoidReceipt, ..) => match model.receipt_name() {
+            Some(receipt) => Purpose::VoidReceipt { receipt },
             None => return tell(model, "told-no-receipt", &[], ""),
         },
         _ => return,
@@ -327,10 +327,10 @@ pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, again
 }
 
 /// Takes the marked line out; pressed again, it comes back.
-pub(super) fn strike(model: &mut Model, struck: Option<Command>) {
-    if let Some(again) = struck {
+pub(super) fn strike(model: &mut Model, struck: Option<u32>) {
+    if let Some(line) = struck {
         model.notice = None;
-        return send(model, again);
+        return super::queue(model, Job::Restore { line });
     }
     let Some(line) = model.marked().cloned() else {
         return refuse(model, &Refusal::NoSale);
@@ -350,14 +350,34 @@ pub(super) fn strike(model: &mut Model, struck: Option<Command>) {
         false => None,
     };
     send(model, Command::VoidLine { line: line.number });
-    if line.detail.returned.is_none() {
-        let quantity = Some(match line.quantity.pieces() {
-            Some(pieces) => pieces.to_string(),
-            None => line.quantity.to_string(),
-        });
-        let code = line.code.clone();
-        model.struck = Some(Command::Scan { code, quantity });
+    model.struck = Some(line.number);
+}
+
+/// Sells a removed line again, if its code and quantity are all that it takes.
+pub(super) fn restore(model: &mut Model, number: u32) {
+    let mut lines = model.cart().into_iter().flat_map(|cart| &cart.lines);
+    let Some(line) = lines
+        .find(|line| line.number == number && line.voided)
+        .cloned()
+    else {
+        return;
+    };
+    let quantity = match line.quantity.pieces() {
+        // A longer code may hold a count of its own, and the barcode of weighed goods their weight.
+        Some(pieces) => (line.code.len() <= GTIN_DIGITS_MAX).then(|| pieces.to_string()),
+        None => (!is_barcode(&line.code) && line.detail.tare_grams == 0)
+            .then(|| line.quantity.to_string()),
+    };
+    if quantity.is_none() || line.price_override.is_some() || line.detail.returned.is_some() {
+        return tell(
+            model,
+            "told-enter-again",
+            &[("item", &line.description)],
+            "",
+        );
     }
+    let code = line.code.clone();
+    send(model, Command::Scan { code, quantity });
 }
 
 fn customer(model: &mut Model) {
@@ -424,18 +444,18 @@ fn price_check(model: &mut Model) {
 }
 
 fn email(model: &mut Model) {
-    let Some(receipt) = model.receipt_in_hand() else {
+    let Some((receipt, name)) = model.receipt_in_hand().zip(model.receipt_name()) else {
         return tell(model, "told-no-receipt", &[], "");
     };
     let purpose = Purpose::Email {
-        receipt: receipt.id.clone(),
+        receipt: name,
         has_customer: receipt.customer.is_some(),
     };
     open_form(model, purpose);
 }
 
 fn print(model: &mut Model, paper: Paper) {
-    match model.receipt_in_hand().map(|receipt| receipt.id.clone()) {
+    match model.receipt_name() {
         Some(receipt) => await_answer(model, Query::Print { receipt, paper }),
         None => tell(model, "told-no-receipt", &[], ""),
     }

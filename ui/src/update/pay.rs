@@ -11,7 +11,7 @@ use crate::model::{Job, Model, NoticeKind};
 use crate::numbers::total;
 use crate::words::fill;
 
-/// Change of more than this, in whole units, is asked about once more.
+/// Change of more than this, in dollars or the like, is asked about once more.
 const CHANGE_LIKELY_MAX: i64 = 100;
 /// So is half of it, where so many times what is due was typed.
 const TIMES_LIKELY_MAX: i64 = 10;
@@ -92,10 +92,9 @@ pub(super) fn cash(model: &mut Model, amount: Option<String>, sure: bool) {
 }
 
 fn is_likely(given: Money, due: Money) -> bool {
-    let unit = 10_i64.pow(due.currency().minor_digits());
+    let most = due.currency().like_dollars(CHANGE_LIKELY_MAX);
     let (given, due) = (given.minor(), due.minor().max(0));
     let change = given.saturating_sub(due);
-    let most = CHANGE_LIKELY_MAX * unit;
     change <= most && (change <= most / 2 || given <= due.saturating_mul(TIMES_LIKELY_MAX))
 }
 
@@ -151,6 +150,17 @@ pub(super) fn cash_back(model: &Model, command: &Command) -> Option<Money> {
 }
 
 pub(super) fn take_back(model: &mut Model, part: Part) {
+    // Parts are known by their places, and the others move up.
+    let is_void = |command: &Command| {
+        matches!(
+            command,
+            Command::VoidTender { .. } | Command::VoidCoupon { .. } | Command::VoidDiscount { .. }
+        )
+    };
+    if model.sent.iter().any(|sent| is_void(&sent.command)) {
+        return;
+    }
+    model.taken_back_ms = model.clock_ms;
     send(
         model,
         match part {

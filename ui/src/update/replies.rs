@@ -26,7 +26,7 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
         Ok(QueryReply::Items(found)) => fill_list(model, ticket, found, |_, item| self::item(item)),
         Ok(QueryReply::Tiles(items)) => tiles(model, items),
         Ok(QueryReply::Customers(found)) => {
-            fill_list(model, ticket, found, |_, found| customer(found));
+            fill_list(model, ticket, found, customer);
         }
         Ok(QueryReply::Slips(found)) if found.is_empty() => {
             drop_list(model, ticket);
@@ -191,15 +191,24 @@ fn item(item: ItemFound) -> ListRow {
     }
 }
 
-fn customer(found: CustomerFound) -> ListRow {
+fn customer(model: &Model, found: CustomerFound) -> ListRow {
     let details = [
         CustomerField::Phone,
         CustomerField::Email,
         CustomerField::Tier,
     ];
     let details = details.map(|field| found.field(field).to_owned());
-    let details: Vec<String> = details
+    let language = model.language();
+    let saves = found.saves.map(|saves| {
+        fill(
+            language,
+            "would-save",
+            &[("amount", &total(saves, language))],
+        )
+    });
+    let details: Vec<String> = saves
         .into_iter()
+        .chain(details)
         .filter(|text| !text.is_empty())
         .collect();
     ListRow {

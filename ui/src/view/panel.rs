@@ -102,6 +102,9 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
         .and_then(|view| view.register.cashier.as_ref())
         .map(|who| who.role);
     for (i, (place, row)) in grid(body, columns, high).zip(&rows).enumerate() {
+        if row.is_exclusive && role < Some(row.role) {
+            continue;
+        }
         let label = c.say(row.text);
         let (clicked, down) = c.touch(place, label);
         let fill = if down { c.look.pressed } else { c.look.surface };
@@ -529,6 +532,7 @@ pub fn tender_word(c: &Canvas<'_>, kind: &str) -> &'static str {
 /// A paper as it is printed, to be pulled up and down.
 fn show_text(c: &mut Canvas<'_>, rect: Rect, text: &str) {
     c.sheet(rect);
+    c.announce("paper", rect, text, egui::accesskit::Live::Off);
     let inner = rect.shrink(theme::SPACE_M);
     let painter = c.ui.painter().with_clip_rect(inner);
     let galley = painter.layout_no_wrap(text.to_owned(), theme::mono(14.0), c.look.ink);

@@ -5,8 +5,8 @@ use egui::{Rect, pos2, vec2};
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, Pad};
 use super::keys;
-use super::layout::{grid, split_top};
-use crate::commands::Situation;
+use super::layout::{grid, split_right, split_top};
+use crate::commands::{Action, Situation};
 use crate::message::Message;
 use crate::theme;
 
@@ -35,7 +35,15 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         .as_ref()
         .and_then(|view| view.register.cashier.clone());
     let (head, words) = match (is_locked, &c.model.signing_in) {
-        (true, _) => (
+        (true, Some(number)) => (
+            c.say("supervisor").to_owned(),
+            if number.is_empty() {
+                "ask-employee"
+            } else {
+                "ask-pin"
+            },
+        ),
+        (true, None) => (
             cashier.map(|who| who.name).unwrap_or_default(),
             "ask-pin-unlock",
         ),
@@ -48,7 +56,19 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         }
         (false, None) => (c.say("sign-in").to_owned(), "ask-employee"),
     };
-    let above = title.with_max_y(title.top() + 44.0);
+    let mut above = title.with_max_y(title.top() + 44.0);
+    if is_locked {
+        let other;
+        (above, other) = split_right(above, 150.0);
+        let label = c.say(if c.model.signing_in.is_some() {
+            "do-back"
+        } else {
+            "supervisor"
+        });
+        if c.button(other, &Button::new(label)) {
+            c.out.push(Message::Do(Action::Back));
+        }
+    }
     c.left(above, &head, theme::strong(34.0), c.look.ink);
     let under = title.with_min_y(above.bottom());
     let words = c.say(words);

@@ -7,13 +7,14 @@ use sale::Tender;
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::cart::take_back;
 use super::keypad::{self, Pad};
-use super::layout::{grid, split_bottom, split_top};
+use super::layout::{grid, split_bottom, split_right, split_top};
 use super::panel::tender_word;
 use crate::commands::Action;
 use crate::message::{Message, Part};
 use crate::theme;
 
 const PART_HEIGHT: f32 = 52.0;
+const PARTS_SHOWN: usize = 4;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     if c.model.card().is_some() {
@@ -44,10 +45,20 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         .cart()
         .map(|cart| cart.tenders.clone())
         .unwrap_or_default();
-    let high = PART_HEIGHT * tenders.len().min(4) as f32;
-    let (parts, rest) = split_top(body, high);
-    let shown = tenders.len().saturating_sub(4);
-    for (i, (number, tender)) in (1..).zip(&tenders).skip(shown).enumerate() {
+    // The parts stand beside the keypad, which stays where it is however many there are.
+    let (parts, rest) = split_right(body, body.width() * 0.5);
+    let pages = tenders.len().div_ceil(PARTS_SHOWN).max(1);
+    let end = tenders.len() - c.model.parts_page % pages * PARTS_SHOWN;
+    if pages > 1 {
+        let label = c.say("other-parts");
+        if c.button(split_bottom(parts, PART_HEIGHT).1, &Button::new(label)) {
+            c.out.push(Message::OtherParts);
+        }
+    }
+    let shown = (1..)
+        .zip(&tenders[..end])
+        .skip(end.saturating_sub(PARTS_SHOWN));
+    for (i, (number, tender)) in shown.enumerate() {
         let at = pos2(parts.left(), parts.top() + PART_HEIGHT * i as f32);
         part(
             c,
@@ -67,18 +78,7 @@ fn part(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         false => (c.look.money_wash, c.look.money),
     };
     c.fill(rect, theme::RADIUS, fill);
-    let inner = rect.shrink2(vec2(theme::SPACE_M, 0.0));
-    let icon = Rect::from_min_size(pos2(inner.left(), inner.top()), vec2(30.0, inner.height()));
-    c.icon(
-        icon,
-        if is_card {
-            Icon::CreditCard
-        } else {
-            Icon::Banknote
-        },
-        24.0,
-        ink,
-    );
+    let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
     let word = tender_word(c, tender.kind());
     let detail = match tender {
         Tender::Card { card, .. } => {
@@ -97,15 +97,26 @@ fn part(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         }
         _ => String::new(),
     };
-    let words = format!("{word} {}", detail.trim());
-    let names = inner
-        .with_min_x(icon.right() + theme::SPACE_S)
-        .with_max_x(inner.right() - 170.0);
-    c.left(names, words.trim(), theme::strong(theme::SIZE_NAME), ink);
+    let line = match detail.is_empty() {
+        true => inner,
+        false => inner.with_max_y(inner.center().y + 3.0),
+    };
     let amount = c.amount(tender.amount());
-    let at = inner.with_max_x(inner.right() - 50.0);
-    c.right(at, &amount, theme::strong(24.0), ink);
-    let cross = rect.with_min_x(rect.right() - 48.0);
+    let at = c.right(line, &amount, theme::strong(theme::SIZE_NAME), ink);
+    c.left(
+        line.with_max_x(at.left() - theme::SPACE_S),
+        word,
+        theme::strong(theme::SIZE_BODY),
+        ink,
+    );
+    if !detail.is_empty() {
+        c.left(
+            inner.with_min_y(line.bottom()),
+            detail.trim(),
+            theme::text(theme::SIZE_SMALL),
+            ink,
+        );
+    }
     take_back(c, cross, word, Part::Tender(number));
 }
 

@@ -27,10 +27,10 @@ fn a_pin_is_in_no_debug_output() {
 
 #[test]
 fn a_badge_signs_in_unlocks_and_approves() {
-    let [cashier, supervisor] = [101, 201].map(|number| sale::Pin::badge(number).0);
+    let [cashier, supervisor, stranger] = [101, 201, 999].map(|number| sale::Pin::badge(number).0);
     let mut bench = Bench::new();
     bench.run(&format!(
-        "{cashier} <Enter> {{10001}} <Enter> !Lock {supervisor} <Enter>"
+        "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
     assert!(bench.model.locked);
     bench.run(&format!(

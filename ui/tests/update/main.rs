@@ -1,6 +1,7 @@
 //! What happens next, as data: what a cashier enters, and what the model then is. How scripts are read: `bench`.
 
 mod bench;
+mod hurry;
 mod lane;
 mod places;
 #[path = "../../examples/support/mod.rs"]

@@ -64,12 +64,16 @@ plays! {
     f31_the_same_goods_are_one_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, +2× Butter, 12, F3, \
         +12× Butter, 1, F3, +1 item, -× Butter, SPRING, Enter, +Coupon SPRING";
     f33_a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
+    f36_a_manager_has_doors_of_their_own: "F9, [Day and reports], -To look at, -Add a register, F9, [Sign out], 401, \
+        Enter, 4444, Enter, F9, [Day and reports], +To look at, +Add a register";
     f38_letters_by_touch: "{10017}, [S], [N], [-], [1], [Enter], +$43.19";
     f39_a_training_leaves_no_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Training], {10001}, 20, F12, \
         +Give back, F9, [Training], -Give back, -Training: nothing counts";
     a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, F12, \
         F12, 1-000001, F8, -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +1 of 1 back";
-    a_customer_is_told_what_they_save: "{10010}, F5, eva, Enter, +saved $1.53";
+    a_customer_is_told_what_they_save: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
+    every_part_of_a_payment_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
+        [Other parts], +0.11";
 }
 
 #[test]
@@ -235,10 +239,4 @@ fn f35_the_title_follows_the_store() {
     std::sync::Arc::make_mut(&mut view).store_name = "Quayside".to_owned();
     desk.take(Message::Lane(api::Update::View(view)));
     assert!(desk.screen.state().checkout.title().ends_with("Quayside"));
-}
-
-#[test]
-fn f36_a_manager_has_doors_of_their_own() {
-    Desk::signed_in()
-        .play("F9, [Day and reports], +To look at, +Add a register, +Close the store's day");
 }

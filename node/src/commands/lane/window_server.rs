@@ -6,7 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use api::{CommandRequest, Problem, Query, QueryReply, Ticket, Update};
-use lane::Lane;
+use catalog::Reference;
+use lane::{Lane, report_names, z_on_paper};
+use ledger::StoreView;
 use sale::Event;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -139,7 +141,7 @@ impl Host {
                     None
                 }
                 Some(update) = outbox.recv() => Some(update),
-                Ok(happened) = events.recv() => card_answer(&happened.event),
+                Ok(happened) = events.recv() => news(&lane, &happened.event),
             };
             if view.has_changed().unwrap_or(false) {
                 let now = Arc::clone(&view.borrow_and_update());
@@ -150,8 +152,7 @@ impl Host {
                 .take_if(|_| first_run::needed(Some(&lane)).is_none())
                 .is_some();
             if has_ended && !self.was_asked_to_begin.load(Ordering::SeqCst) {
-                let reply = Ok(QueryReply::Joined);
-                writer.send(&Update::Reply { ticket: 0, reply }).await?;
+                writer.send(&Update::FirstRunOver).await?;
             }
             if let Some(update) = update {
                 writer.send(&update).await?;
@@ -219,10 +220,29 @@ pub(super) fn unavailable(message: impl Into<String>) -> Problem {
     Problem::Unavailable { message }
 }
 
-/// The card terminal answers by itself, and its reason is in no view.
-fn card_answer(event: &Event) -> Option<Update> {
+/// What no view shows: the reason that a card terminal gives, and a Z report.
+fn news(lane: &Lane, event: &Event) -> Option<Update> {
     match event {
-        Event::Training { event } => card_answer(event),
+        Event::Training { event } => news(lane, event),
+        Event::ReportedZ {
+            number, report, at, ..
+        } => {
+            let read = lane.read(|tables| {
+                let store = StoreView::new(tables);
+                Ok((store.settings(), report_names(report, &store)?))
+            });
+            let (settings, names) = read.ok()?;
+            let paper = z_on_paper(
+                *number,
+                report,
+                *at,
+                &lane.identity().lane_name,
+                &settings,
+                false,
+                names,
+            );
+            Some(Update::ReportZ(devices::text_of(&paper)))
+        }
         Event::CardAnswered { .. } => Some(Update::Happened(Box::new(event.clone()))),
         _ => None,
     }
