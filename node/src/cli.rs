@@ -96,6 +96,8 @@ enum Command {
         /// The running lane's folder.
         dir: PathBuf,
     },
+    /// List what a person has to look at, or settle it.
+    Exceptions(commands::exceptions::ExceptionsArgs),
     /// Show how a running lane's receipt printer stands, and have papers printed or taken back.
     Printer(PrinterArgs),
     /// Run a card terminal that charges no card, to try out declined payments and lost answers.
@@ -148,6 +150,7 @@ pub fn run() -> ExitCode {
         Command::Hq(args) => commands::hq::run(&args, json),
         Command::Import(args) => commands::import::run(&args),
         Command::Status { dir } => commands::status::run(&dir),
+        Command::Exceptions(args) => commands::exceptions::run(&args),
         Command::Printer(args) => commands::printer::run(&args),
         Command::Terminal(args) => commands::terminal::run(&args, json),
         Command::Scale(args) => commands::scale::run(&args),

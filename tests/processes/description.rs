@@ -248,6 +248,8 @@ fn a_lane_takes_and_answers_what_it_describes() {
         api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
         let by_manager = json!({ "manager": manager, "pin": managers_pin });
         api.get("/v1/author").await;
+        let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
+        api.refused("/v1/exceptions/99/settle", decided).await;
         api.post(&format!("/v1/employees/{cashier}/badge"), by_manager.clone()).await;
         api.refused("/v1/tokens/without-scopes", by_manager.clone()).await;
         api.post(&format!("/v1/employees/{cashier}/leave"), by_manager.clone()).await;

@@ -283,3 +283,35 @@ fn pins_badges_and_credit_notes_cannot_be_guessed() {
         );
     });
 }
+
+#[test]
+fn an_exception_is_settled_once_and_by_name() {
+    runtime().block_on(async {
+        let store = Store::start(2, false).await;
+        let [first, second] = [&store.lanes[0], &store.lanes[1]];
+        for _ in 0..3 {
+            refusal(first, "in 301 0000").await;
+        }
+        store.settle().await;
+        assert_eq!(second.status().await.exceptions, 1);
+        let settle = |lane: &Lane, decision| {
+            run_json(&as_manager(&[
+                "exceptions",
+                text(&lane.folder),
+                "--settle",
+                "1",
+                "--decision",
+                decision,
+            ]))
+        };
+        assert_eq!(settle(second, "It was Nia").0, 0);
+        let (_, again) = settle(first, "Nobody knows");
+        assert!(again["error"].to_string().contains("It was Nia"), "{again}");
+        first
+            .wait("it is settled", |status| status.exceptions == 0)
+            .await;
+        let (_, all) = run_json(&["exceptions", text(&first.folder), "--all"]);
+        assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
+        assert!(exported(second).contains("It was Nia"));
+    });
+}

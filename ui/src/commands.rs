@@ -386,7 +386,7 @@ pub const COMMANDS: &[CommandInfo] = &[
 
     row(Action::NameItem, "do-name-item", Icon::PackagePlus).within(&[Menu::Day]).by(Role::Supervisor).gives(&["add-item"]),
     row(Action::ConfirmDate, "do-confirm-date", Icon::Sun).within(&[Menu::Day]).gives(&["confirm-date"]),
-    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).within(&[Menu::Day]).managers_only().gives(&["exceptions"]),
+    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).within(&[Menu::Day]).managers_only().gives(&["exceptions", "settle"]),
     row(Action::Invite, "do-invite", Icon::MonitorUp).within(&[Menu::Day]).managers_only().gives(&["invite"]),
     row(Action::ImportGoods, "do-import", Icon::FileInput).within(&[Menu::Day]).managers_only()
         .gives(&["goods-files", "import-goods"]),

@@ -50,7 +50,6 @@ pub enum Purpose {
     },
     ReturnLoose,
     Empties,
-    Receipt,
     PriceCheck,
     Keep {
         kind: DocumentKind,
@@ -104,6 +103,11 @@ pub enum Purpose {
     /// Somebody approves what others ask for.
     Vouch {
         id: String,
+        about: String,
+    },
+    /// A manager decides on an exception.
+    Settle {
+        number: u64,
         about: String,
     },
     CloseWindow,
@@ -278,6 +282,11 @@ const COUNTRIES: &[(&str, &str)] = &[
     ("country-mx", "MX"),
 ];
 
+const DECISIONS: &[&str] = &[
+    "decided-in-order",
+    "decided-put-right",
+    "decided-written-off",
+];
 const ERASE_REASONS: &[&str] = &["why-customer-asks", "why-mistake", "why-other"];
 
 const PRICED_TENDERS: &[(&str, &str)] = &[
@@ -317,7 +326,6 @@ impl Purpose {
             Purpose::Return { .. } => "do-take-goods-back",
             Purpose::ReturnLoose => "do-return-loose",
             Purpose::Empties => "do-empties",
-            Purpose::Receipt => "do-returns",
             Purpose::PriceCheck => "do-price-check",
             Purpose::Keep {
                 kind: DocumentKind::Quote,
@@ -351,6 +359,7 @@ impl Purpose {
             Purpose::Stock => "do-stock",
             Purpose::Approval { .. } => "ask-approval",
             Purpose::Vouch { .. } => "do-approvals",
+            Purpose::Settle { .. } => "do-exceptions",
             Purpose::CloseWindow => "ask-close-window",
             Purpose::Welcome { .. } => "first-welcome",
             Purpose::NewShop { .. } => "first-new",
@@ -384,6 +393,7 @@ impl Purpose {
                 | Purpose::VoidReceipt { .. }
                 | Purpose::EraseCustomer { .. }
                 | Purpose::Sure { .. }
+                | Purpose::Settle { .. }
                 | Purpose::CloseWindow
         )
     }
@@ -393,7 +403,6 @@ impl Purpose {
         matches!(
             self,
             Purpose::PriceCheck
-                | Purpose::Receipt
                 | Purpose::Empties
                 | Purpose::ReturnLoose
                 | Purpose::Stock
@@ -446,7 +455,6 @@ impl Purpose {
                 f.reason(&back),
             ],
             Purpose::Empties => vec![f.text("ask-empties")],
-            Purpose::Receipt => vec![f.text("ask-receipt")],
             Purpose::PriceCheck => vec![f.text("ask-item")],
             Purpose::Keep { .. } => vec![f.optional("ask-until", FieldKind::Text)],
             Purpose::Stock => vec![
@@ -510,6 +518,7 @@ impl Purpose {
                 reason.into_iter().chain(approver()).collect()
             }
             Purpose::Vouch { .. } => approver(),
+            Purpose::Settle { .. } => vec![f.one_of("ask-decision", DECISIONS)],
             Purpose::CloseWindow | Purpose::Sure { .. } => vec![f.one_of("ask-sure", &["yes"])],
             Purpose::Welcome { can_join } => {
                 let begin = can_join.then(|| f.named("first-what", BEGINNINGS));
@@ -543,16 +552,16 @@ impl Purpose {
                 let code = text(values, 0);
                 return Some(FormResult::Show(Query::Price { code }));
             }
-            Purpose::Receipt => {
-                let receipt = text(values, 0);
-                return Some(FormResult::Show(Query::Receipt { receipt }));
-            }
             Purpose::Vouch { id, .. } => {
                 return Some(FormResult::Query(Query::Approve {
                     id: id.clone(),
                     employee: text(values, 0).as_str().into(),
                     pin: Pin(text(values, 1)),
                 }));
+            }
+            &Purpose::Settle { number, .. } => {
+                let decision = text(values, 0);
+                return Some(FormResult::Query(Query::Settle { number, decision }));
             }
             Purpose::CloseWindow => return Some(FormResult::Close),
             Purpose::Welcome { .. } => {

@@ -135,6 +135,10 @@ pub enum Pick {
         id: String,
         about: String,
     },
+    Settle {
+        number: u64,
+        about: String,
+    },
     Do(Action),
     /// The next step of an import.
     Goods(Box<api::Query>),

@@ -119,7 +119,6 @@ ask-reference = Referenz des Kunden
 ask-item = Artikel scannen oder tippen
 ask-document = Gezeigtes Dokument
 ask-empties = Leergut scannen: 6*Code
-ask-receipt = Bon scannen oder Nummer tippen
 ask-until = Bis wann? 2026-12-31
 ask-name = Name
 ask-phone = Telefon
@@ -155,6 +154,10 @@ ask-lot = Charge scannen oder tippen
 ask-piece = Scannen, was der Kunde wählt
 ask-calibrate = Bankkarte anlegen und den Rahmen gleich breit machen.
 optional = (Enter lässt es aus)
+ask-decision = Was wurde getan?
+decided-in-order = Geprüft, in Ordnung
+decided-put-right = Berichtigt
+decided-written-off = Abgeschrieben
 yes = Ja
 
 ## Reasons

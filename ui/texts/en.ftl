@@ -119,7 +119,6 @@ ask-reference = The customer's reference
 ask-item = Scan or type the item
 ask-document = Document that was shown
 ask-empties = Scan an empty: 6*code
-ask-receipt = Scan the receipt, or type its number
 ask-until = Until which day? 2026-12-31
 ask-name = Name
 ask-phone = Telephone
@@ -155,6 +154,10 @@ ask-lot = Scan or type the lot
 ask-piece = Scan what the customer chooses
 ask-calibrate = Hold a bank card here and make the frame as wide.
 optional = (Enter leaves it out)
+ask-decision = What was done about it?
+decided-in-order = Checked, in order
+decided-put-right = Put right
+decided-written-off = Written off
 yes = Yes
 
 ## Reasons

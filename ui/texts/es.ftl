@@ -119,7 +119,6 @@ ask-reference = Referencia del cliente
 ask-item = Escanee o escriba el artículo
 ask-document = Documento mostrado
 ask-empties = Escanee: 6*código
-ask-receipt = Escanee el ticket
 ask-until = ¿Hasta qué día? 2026-12-31
 ask-name = Nombre
 ask-phone = Teléfono
@@ -155,6 +154,10 @@ ask-lot = Escanee el lote
 ask-piece = Escanee lo que elige el cliente
 ask-calibrate = Ponga aquí una tarjeta bancaria y ajuste el marco.
 optional = (Intro para omitir)
+ask-decision = ¿Qué se hizo?
+decided-in-order = Revisado, en orden
+decided-put-right = Corregido
+decided-written-off = Dado por perdido
 yes = Sí
 
 ## Reasons

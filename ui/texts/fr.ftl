@@ -119,7 +119,6 @@ ask-reference = Référence du client
 ask-item = Scannez ou tapez l'article
 ask-document = Pièce présentée
 ask-empties = Scannez : 6*code
-ask-receipt = Scannez le ticket
 ask-until = Jusqu'au ? 2026-12-31
 ask-name = Nom
 ask-phone = Téléphone
@@ -155,6 +154,10 @@ ask-lot = Scannez le lot
 ask-piece = Scannez le choix du client
 ask-calibrate = Posez une carte bancaire ici et ajustez le cadre.
 optional = (Entrée pour passer)
+ask-decision = Qu'a-t-on fait ?
+decided-in-order = Vérifié, en ordre
+decided-put-right = Corrigé
+decided-written-off = Passé en perte
 yes = Oui
 
 ## Reasons

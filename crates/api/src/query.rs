@@ -53,6 +53,11 @@ pub enum Query {
     ReportX,
     /// What no rule settled and a person has to look at.
     Exceptions,
+    /// Records what the manager who is signed in did about one.
+    Settle {
+        number: u64,
+        decision: String,
+    },
     /// Has a receipt printed, or a paper that goes with it.
     Print {
         receipt: String,
@@ -121,7 +126,7 @@ pub enum Query {
 
 impl Query {
     /// The names of all queries.
-    pub const NAMES: [&str; 24] = [
+    pub const NAMES: [&str; 25] = [
         "items",
         "tiles",
         "customers",
@@ -134,6 +139,7 @@ impl Query {
         "why",
         "report-x",
         "exceptions",
+        "settle",
         "print",
         "email",
         "print-elsewhere",
@@ -163,6 +169,7 @@ impl Query {
             Query::Why => "why",
             Query::ReportX => "report-x",
             Query::Exceptions => "exceptions",
+            Query::Settle { .. } => "settle",
             Query::Print { .. } => "print",
             Query::Email { .. } => "email",
             Query::PrintElsewhere => "print-elsewhere",
@@ -227,8 +234,9 @@ pub enum QueryReply {
     Why(Vec<PromotionVerdict>),
     /// A report as it stands on paper.
     Report(String),
-    /// In a sentence each.
-    Exceptions(Vec<String>),
+    /// The open ones, each with its number.
+    Exceptions(Vec<(u64, String)>),
+    Settled,
     Printing,
     /// The address that a receipt is queued for.
     Emailing(String),

@@ -234,6 +234,11 @@ fn store_routes() -> Vec<Route> {
             exceptions,
         ),
         Route::post(
+            "/v1/exceptions/{number}/settle",
+            "Records what a manager did about an exception. The first decision stands.",
+            settle,
+        ),
+        Route::post(
             "/v1/invitations",
             "Invites one lane to join the store.",
             invite,
@@ -467,6 +472,9 @@ async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, Failure> {
 /// An exception as a person reads it.
 #[derive(Serialize, JsonSchema)]
 struct Exception {
+    number: u64,
+    /// None while it is open.
+    settled: Option<ledger::Settlement>,
     kind: ExceptionKind,
     /// The entry of the store's log at which it was found.
     index: u64,
@@ -481,6 +489,8 @@ struct Exception {
 impl Exception {
     fn said(record: ExceptionRecord, language: Language) -> Exception {
         Exception {
+            number: record.number,
+            settled: record.settled,
             kind: record.kind,
             index: record.index,
             lane: record.lane,
@@ -497,6 +507,34 @@ async fn exceptions(State(local): Shared) -> Result<Json<Vec<Exception>>, Failur
     let list = list.map_err(unavailable)?.into_iter();
     let said = list.map(|record| Exception::said(record, local.language()));
     Ok(Json(said.collect()))
+}
+
+/// A manager's decision on an exception.
+#[derive(Deserialize, JsonSchema)]
+struct Settling {
+    /// The number of a manager.
+    manager: String,
+    pin: Pin,
+    /// What was done about it; up to 500 characters are kept.
+    decision: String,
+}
+
+/// The exception that was settled.
+#[derive(Serialize, JsonSchema)]
+struct SettledException {
+    number: u64,
+}
+
+async fn settle(
+    State(local): Shared,
+    Path(number): Path<u64>,
+    Json(settling): Json<Settling>,
+) -> Result<Json<SettledException>, Failure> {
+    let given = Authorization::Manager(settling.manager.as_str().into(), settling.pin);
+    let manager = local.lane.authorize(&given).await.map_err(failure)?;
+    let settled = local.lane.settle(manager, number, &settling.decision).await;
+    settled.map_err(|problem| Failure(StatusCode::CONFLICT, problem))?;
+    Ok(Json(SettledException { number }))
 }
 
 /// Who confirms that a lane is removed.

@@ -167,6 +167,32 @@ impl Lane {
         Ok(outcome)
     }
 
+    /// Records an authorized manager's decision on an exception.
+    pub async fn settle(
+        &self,
+        manager: String,
+        number: u64,
+        decision: &str,
+    ) -> Result<(), Problem> {
+        const DECISION_CHARS_MAX: usize = 500;
+        if catalog::holds_card_data(decision) {
+            return Err(self.refusal(Refusal::CardData));
+        }
+        let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
+        if decision.is_empty() {
+            return Err(self.refusal(Refusal::ReasonNeeded));
+        }
+        let at = self
+            .consult(|_, context| context.now)
+            .map_err(unavailable)?;
+        let settlement = ledger::Settlement {
+            by: manager,
+            at,
+            decision,
+        };
+        self.agree(&Proposal::Settle { number, settlement }).await
+    }
+
     /// Issues a badge or a token for a manager who has proved who they are. Only its hash is kept.
     pub async fn issue(
         &self,

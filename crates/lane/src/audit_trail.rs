@@ -75,6 +75,14 @@ pub fn of_proposal(
                 vec![change(what, before.as_deref(), after.as_deref())],
             )
         }
+        Proposal::Settle { number, settlement } => (
+            settlement.by.clone(),
+            vec![change(
+                format!("exception {number}"),
+                None,
+                Some(&settlement.decision),
+            )],
+        ),
         _ => return Ok(None),
     }))
 }

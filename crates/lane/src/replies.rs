@@ -61,6 +61,11 @@ impl Lane {
             },
             Query::ReportX => self.report_x(),
             Query::Exceptions => self.exceptions(),
+            Query::Settle { number, decision } => {
+                let manager = self.needs(Role::Manager)?.employee.0;
+                self.settle(manager, number, &decision).await?;
+                Ok(QueryReply::Settled)
+            }
             Query::Print { receipt, paper } => self.print_paper(&receipt, paper).await,
             Query::Email { receipt, to } => self
                 .email_receipt(&receipt, &to)
@@ -135,9 +140,12 @@ impl Lane {
     }
 
     fn exceptions(&self) -> Result<QueryReply, Problem> {
+        self.needs(Role::Manager)?;
         let list = self.read(|tables| StoreView::new(tables).exception_list());
         let found = list.map_err(unavailable)?.into_iter();
-        let found = found.map(|record| record.message.said(self.language()));
+        let found = found
+            .filter(|record| record.settled.is_none())
+            .map(|record| (record.number, record.message.said(self.language())));
         Ok(QueryReply::Exceptions(found.collect()))
     }
 

@@ -258,7 +258,7 @@ impl Composer {
                 state_hash: stored_hash(tables)?.to_string(),
                 book_version,
                 items: store.items()?,
-                exceptions: store.exceptions()?,
+                exceptions: store.open_exceptions()?,
                 entries: store.entries()?,
                 hq_cursor: store.hq_cursor()?,
                 published: store.published()?.last,

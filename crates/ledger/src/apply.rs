@@ -3,17 +3,16 @@
 use std::collections::{BTreeMap, btree_map};
 
 use catalog::{BookVersion, Item, ItemCode, ItemId, PriceSince, Recall, Record, Settings};
-use i18n::{Note, exception};
+use i18n::exception;
 use sale::{Event, LaneId, Receipt, StockMove};
 
 use crate::store::{
-    BOOK, ENTRIES, EXCEPTIONS, HQ_CURSOR, ITEMS, SETTINGS, STORE, carried_key, counter, day_key,
-    encode, lot_key, row,
+    BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, carried_key, counter, day_key, encode,
+    lot_key, row,
 };
 use crate::{
-    DayTotal, Entry, EntryError, Epoch, ExceptionKind, ExceptionRecord, Fact, Hashed,
-    InvitationRecord, LaneRecord, Outcome, Proposal, StoreRecord, StoreView, Table, TableError,
-    Tables,
+    DayTotal, Entry, EntryError, Epoch, ExceptionKind, Fact, Hashed, InvitationRecord, LaneRecord,
+    Outcome, Proposal, StoreRecord, StoreView, Table, TableError, Tables,
 };
 
 /// How many promotion files are kept, so that open carts can be priced by the one they pinned.
@@ -53,6 +52,9 @@ pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> 
 impl Rules<'_, '_> {
     fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
         match command {
+            Proposal::CreateStore { .. } if self.store()?.is_some() => {
+                refused("This store exists already.")
+            }
             Proposal::CreateStore {
                 store,
                 name,
@@ -61,9 +63,6 @@ impl Rules<'_, '_> {
                 peer,
                 supports,
             } => {
-                if self.store()?.is_some() {
-                    return refused("This store exists already.");
-                }
                 let record = StoreRecord {
                     store: *store,
                     name: name.clone(),
@@ -112,6 +111,7 @@ impl Rules<'_, '_> {
                 by,
                 now_ms,
             } => self.recover(*epoch, *keeper, by, *now_ms),
+            Proposal::Settle { number, settlement } => self.settle(*number, settlement),
             Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
         }
     }
@@ -160,41 +160,6 @@ impl Rules<'_, '_> {
 
     pub(crate) fn store(&self) -> Result<Option<StoreRecord>, TableError> {
         StoreView::new(self.tables).store()
-    }
-
-    pub(crate) fn exception(
-        &mut self,
-        kind: ExceptionKind,
-        entry: Option<&Entry>,
-        message: Note,
-    ) -> Result<(), TableError> {
-        let number = self.count(EXCEPTIONS)?;
-        let record = ExceptionRecord {
-            kind,
-            index: self.index,
-            lane: entry.map(|e| e.lane),
-            seq: entry.map(|e| e.seq),
-            message,
-        };
-        self.put(Table::Exception, &number.to_be_bytes(), &record)
-    }
-
-    /// An exception about a lane rather than about one of its entries.
-    pub(crate) fn exception_of_lane(
-        &mut self,
-        kind: ExceptionKind,
-        lane: LaneId,
-        message: Note,
-    ) -> Result<(), TableError> {
-        let number = self.count(EXCEPTIONS)?;
-        let record = ExceptionRecord {
-            kind,
-            index: self.index,
-            lane: Some(lane),
-            seq: None,
-            message,
-        };
-        self.put(Table::Exception, &number.to_be_bytes(), &record)
     }
 
     pub(crate) fn ingest(&mut self, entries: &[Entry]) -> Result<Outcome, TableError> {
@@ -249,7 +214,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         let broken = exception::BrokenChain {
-            lane: entry.lane.short(),
+            lane: self.lane_number(entry.lane)?,
             reason: error,
         };
         self.exception(ExceptionKind::BrokenChain, Some(entry), broken.note())
@@ -284,7 +249,7 @@ impl Rules<'_, '_> {
                 self.fact(entry, global, &body.fact)
             }
             Err(reason) => {
-                let lane = entry.lane.short();
+                let lane = self.lane_number(entry.lane)?;
                 let unreadable = exception::Unreadable { lane, reason }.note();
                 self.exception(ExceptionKind::UnreadableFact, Some(entry), unreadable)
             }
@@ -368,7 +333,7 @@ impl Rules<'_, '_> {
             Err(reason) => {
                 let uncounted = exception::NotCounted {
                     receipt: &receipt.id,
-                    lane: entry.lane.short(),
+                    lane: self.lane_number(entry.lane)?,
                     day: &receipt.day,
                     reason,
                 };

@@ -25,7 +25,7 @@ impl Rules<'_, '_> {
                     by,
                     reason,
                     request: ask.number,
-                    lane: entry.lane.short(),
+                    lane: self.lane_number(entry.lane)?,
                     terminal: &ask.terminal,
                 };
                 let message = asked(ask).and(left.note());
@@ -42,7 +42,7 @@ impl Rules<'_, '_> {
                 };
                 let answered = exception::CardAnswered {
                     request: ask.number,
-                    lane: entry.lane.short(),
+                    lane: self.lane_number(entry.lane)?,
                     terminal: &ask.terminal,
                 };
                 let message = asked(ask).and(answered.note()).and(found);

@@ -7,7 +7,9 @@ use sale::{LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{Credential, CredentialHolder, Entry, Epoch, InvitationId, LeftWhy, Run, Seq};
+use crate::{
+    Credential, CredentialHolder, Entry, Epoch, InvitationId, LeftWhy, Run, Seq, Settlement,
+};
 
 /// The version of the command encoding that this release writes, the first byte of each.
 pub const COMMAND_FORMAT: u8 = 1;
@@ -91,6 +93,8 @@ pub enum Proposal {
     },
     /// Two processes claimed one lane at a time: the one that came second is barred.
     Bar { lane: LaneId, keeps: Run, bars: Run },
+    /// A manager has dealt with an exception.
+    Settle { number: u64, settlement: Settlement },
 }
 
 /// What applying a command gives. Refusals are outcomes: they are as replicated as successes.

@@ -123,8 +123,8 @@ impl Rules<'_, '_> {
         if let Some(first) = known.resumed_on {
             let twice = exception::ResumedTwice {
                 slip,
-                first: first.short(),
-                second: entry.lane.short(),
+                first: self.lane_number(first)?,
+                second: self.lane_number(entry.lane)?,
             };
             return self.exception(ExceptionKind::ResumedTwice, Some(entry), twice.note());
         }

@@ -362,6 +362,8 @@ pub enum ExceptionKind {
 /// Something no rule settled, or a rule settled in a way a person should know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExceptionRecord {
+    /// From 1.
+    pub number: u64,
     pub kind: ExceptionKind,
     /// The log index at which it was found.
     pub index: u64,
@@ -369,4 +371,5 @@ pub struct ExceptionRecord {
     pub seq: Option<Seq>,
     /// What happened, and what to do.
     pub message: Note,
+    pub settled: Option<crate::Settlement>,
 }

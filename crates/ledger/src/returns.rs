@@ -169,7 +169,7 @@ impl Rules<'_, '_> {
         let Some(first) = first else {
             return self.put(Table::Coupon, key.as_bytes(), &receipt);
         };
-        let (second, lane) = (receipt, entry.lane.short());
+        let (second, lane) = (receipt, self.lane_number(entry.lane)?);
         let (kind, twice) = match voucher_of(key) {
             Some(voucher) => {
                 let twice = exception::VoucherTwice {
@@ -240,7 +240,7 @@ impl Rules<'_, '_> {
             person,
             day: &receipt.day,
             most: amount(most),
-            lane: entry.lane.short(),
+            lane: self.lane_number(entry.lane)?,
         };
         self.exception(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
     }
@@ -261,7 +261,7 @@ impl Rules<'_, '_> {
         let twice = exception::ReturnedTwice {
             line,
             receipt: id,
-            lane: entry.lane.short(),
+            lane: self.lane_number(entry.lane)?,
         };
         self.exception(ExceptionKind::ReturnedTwice, Some(entry), twice.note())
     }
@@ -324,7 +324,7 @@ impl Rules<'_, '_> {
             customer,
             owed: amount(owed),
             most: amount(limit),
-            lane: entry.lane.short(),
+            lane: self.lane_number(entry.lane)?,
         };
         self.exception(ExceptionKind::AccountOverLimit, Some(entry), over.note())
     }
@@ -340,11 +340,28 @@ impl Rules<'_, '_> {
         if left >= 0 || added >= 0 {
             return Ok(());
         }
-        let lane = entry.lane.short();
+        let lane = self.lane_number(entry.lane)?;
+        let over = left.max(added).saturating_neg();
+        let amount = Money::from_minor(over, StoreView::new(self.tables).settings().currency);
         let overspent = match (gift_card_of(key), customer_of_points(key)) {
-            (_, Some(customer)) => exception::PointsOverspent { customer, lane }.note(),
-            (Some(number), None) => exception::GiftCardOverspent { number, lane }.note(),
-            (None, None) => exception::CreditNoteOverspent { number: key, lane }.note(),
+            (_, Some(customer)) => exception::PointsOverspent {
+                customer,
+                lane,
+                count: over,
+            }
+            .note(),
+            (Some(number), None) => exception::GiftCardOverspent {
+                number,
+                lane,
+                amount,
+            }
+            .note(),
+            (None, None) => exception::CreditNoteOverspent {
+                number: key,
+                lane,
+                amount,
+            }
+            .note(),
         };
         self.exception(ExceptionKind::CreditOverspent, Some(entry), overspent)
     }

@@ -4,6 +4,7 @@ pub mod access;
 pub mod bench;
 pub mod demo;
 pub mod employee;
+pub mod exceptions;
 pub mod export;
 pub mod gift_cards;
 pub mod hq;

@@ -85,9 +85,13 @@ impl Thing {
             .split_whitespace()
             .map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()))
             .collect();
-        self.names()
-            .iter()
-            .all(|name| words.contains(&name.as_str()))
+        // A lane's number does not pass for that of a line.
+        let is_named = |name: &String| {
+            words
+                .windows(2)
+                .any(|pair| pair[0] != "lane" && pair[1] == name.as_str())
+        };
+        self.names().iter().all(is_named)
     }
 }
 

@@ -559,7 +559,11 @@ impl Inside {
                 None => Err(refused(Refusal::NoSale)),
             },
             Query::ReportX => Ok(QueryReply::Report("X report".to_owned())),
-            Query::Exceptions => Ok(QueryReply::Exceptions(Vec::new())),
+            Query::Exceptions => Ok(QueryReply::Exceptions(vec![(
+                1,
+                "Gift card G-1 was overspent.".to_owned(),
+            )])),
+            Query::Settle { .. } => Ok(QueryReply::Settled),
             Query::Print { receipt, .. } => match self.printer.is_some() {
                 true => {
                     self.printed.push(receipt);

@@ -36,8 +36,10 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase),
         Ok(QueryReply::Why(found)) => fill_list(model, ticket, found, why),
         Ok(QueryReply::Exceptions(found)) => {
-            fill_list(model, ticket, found, |_, title| {
-                plain_row(title, String::new())
+            fill_list(model, ticket, found, |_, (number, about)| ListRow {
+                title: about.clone(),
+                pick: Pick::Settle { number, about },
+                ..plain_row(String::new(), number.to_string())
             });
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
@@ -97,6 +99,7 @@ fn outcome(model: &mut Model, ticket: Ticket, reply: QueryReply) {
         }
         QueryReply::SetUp { employee } => first_run::done(model, &employee),
         QueryReply::Joined => first_run::joined(model),
+        QueryReply::Settled => tell(model, "told-done", &[], ""),
         QueryReply::Added => sell_named(model),
         QueryReply::Proved(_) => {
             model.locked = false;

@@ -222,14 +222,19 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
     let words = c.say(form.purpose.text());
     let mut body = title(c, rect, words);
     if let Some(about) = about(c, form) {
-        let (above, below) = split_top(body, 46.0);
+        let rows: u8 = if matches!(form.purpose, Purpose::Settle { .. }) {
+            5
+        } else {
+            2
+        };
+        let (above, below) = split_top(body, 23.0 * f32::from(rows));
         c.paragraph(
             above,
             Align2::LEFT_TOP,
             &about,
             theme::text(theme::SIZE_BODY),
             c.look.ink,
-            2,
+            rows.into(),
         );
         body = below;
     }
@@ -290,7 +295,7 @@ fn about(c: &Canvas<'_>, form: &Form) -> Option<String> {
             let about = asked.map(|asked| asked.about.clone()).unwrap_or_default();
             Some(format!("{about}. {}", c.say("ask-approval-help")))
         }
-        Purpose::Vouch { about, .. } => Some(about.clone()),
+        Purpose::Vouch { about, .. } | Purpose::Settle { about, .. } => Some(about.clone()),
         Purpose::CloseWindow => Some(c.say("ask-close-window-help").to_owned()),
         Purpose::Quantity { line }
         | Purpose::QuantityReason { line, .. }

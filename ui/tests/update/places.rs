@@ -131,6 +131,7 @@ const QUERIES_BY_HAND: &[(&str, &str)] = &[
     ("why", "{10001} <Enter> !Why"),
     ("report-x", "!ReportX"),
     ("exceptions", "!Exceptions"),
+    ("settle", "!Exceptions <Enter> 1 <Enter>"),
     ("print", "{10001} <Enter> <F12> <F12> !Print"),
     (
         "email",

@@ -97,6 +97,17 @@ fn all_commands() -> Vec<Proposal> {
             keeps: Run(7),
             bars: Run(u64::MAX),
         },
+        Proposal::Settle {
+            number: 3,
+            settlement: ledger::Settlement {
+                by: by(),
+                at: sale::LocalTime {
+                    unix_ms: now_ms,
+                    offset_minutes: -300,
+                },
+                decision: "Written off".to_owned(),
+            },
+        },
         Proposal::Publish {
             number: 7,
             after: 4,

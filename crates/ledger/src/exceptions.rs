@@ -1,0 +1,103 @@
+//! The inbox: what no rule could settle waits here until a manager says what was done about it.
+
+use i18n::Note;
+use sale::{LaneId, LocalTime};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::apply::{Rules, refused};
+use crate::store::{EXCEPTIONS, counter, row};
+use crate::{Entry, ExceptionKind, ExceptionRecord, Outcome, Seq, StoreView, Table, TableError};
+
+const SETTLED: &[u8] = b"exceptions-settled";
+
+/// A manager's decision on an exception. It moves no money: a pay-out or a sale does that.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Settlement {
+    /// The manager's number.
+    pub by: String,
+    pub at: LocalTime,
+    /// In the manager's words.
+    pub decision: String,
+}
+
+impl StoreView<'_> {
+    /// How many exceptions are not settled.
+    pub fn open_exceptions(&self) -> Result<u64, TableError> {
+        Ok(self
+            .exceptions()?
+            .saturating_sub(counter(self.tables, SETTLED)?))
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn exception(
+        &mut self,
+        kind: ExceptionKind,
+        entry: Option<&Entry>,
+        message: Note,
+    ) -> Result<(), TableError> {
+        self.raise(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
+    }
+
+    /// An exception about a lane rather than about one of its entries.
+    pub(crate) fn exception_of_lane(
+        &mut self,
+        kind: ExceptionKind,
+        lane: LaneId,
+        message: Note,
+    ) -> Result<(), TableError> {
+        self.raise(kind, Some(lane), None, message)
+    }
+
+    fn raise(
+        &mut self,
+        kind: ExceptionKind,
+        lane: Option<LaneId>,
+        seq: Option<Seq>,
+        message: Note,
+    ) -> Result<(), TableError> {
+        let number = self.count(EXCEPTIONS)?;
+        let record = ExceptionRecord {
+            number,
+            kind,
+            index: self.index,
+            lane,
+            seq,
+            message,
+            settled: None,
+        };
+        self.put(Table::Exception, &number.to_be_bytes(), &record)
+    }
+
+    /// The first decision stands. Proposing it again changes nothing.
+    pub(crate) fn settle(
+        &mut self,
+        number: u64,
+        settlement: &Settlement,
+    ) -> Result<Outcome, TableError> {
+        let key = number.to_be_bytes();
+        let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
+            return refused(format!("There is no exception {number}."));
+        };
+        match record.settled.replace(settlement.clone()) {
+            None => {
+                self.count(SETTLED)?;
+                self.put(Table::Exception, &key, &record)?;
+            }
+            Some(first) if first == *settlement => {}
+            Some(Settlement { by, decision, .. }) => {
+                return refused(format!(
+                    "Employee {by} has settled exception {number} already: {decision}"
+                ));
+            }
+        }
+        Ok(Outcome::Done)
+    }
+
+    /// A lane as people know it, by the number on its receipts.
+    pub(crate) fn lane_number(&self, lane: LaneId) -> Result<String, TableError> {
+        let record = StoreView::new(self.tables).lane(lane)?;
+        Ok(record.map_or_else(|| lane.short(), |record| record.number.to_string()))
+    }
+}
