@@ -228,3 +228,36 @@ fn a_ban_on_goods_that_do_not_exist_is_told() {
         assert!(!warnings.contains("'produce'"), "{warnings}");
     });
 }
+
+/// One file after the other, a code that is then scanned, and what its sale comes to; empty where it is refused.
+#[rustfmt::skip]
+const SIBLINGS: &[(&str, &str, &str)] = &[
+    ("item_id,description,price,gtin\nA,Tea,1,036000291452;4006381333931", "A", "1.00"),
+    ("barcode,price\n036000291452,2", "4006381333931", "2.00"),
+    ("item_id,recalled_lots,reason\n4006381333931,\"L1, L2\",glass", "(01)04006381333931(10)L2", ""),
+    ("item_id,recalled_lots,reason\nA,L3,glass", "https://example.com/gtin/4006381333931/lot/L1", ""),
+    ("item_id,price\nA,3", "(01)04006381333931(10)L4", "3.00"),
+    ("Handle,Title,Variant Price,Variant Barcodes\nmug,Mug,10,'5901234123457", "5901234123457", "11.00"),
+    ("SKU,Name,Regular price,Tax class\nW,Hat,10,", "W", "11.00"),
+    ("Token,Item Name,SKU,Price,Price Main St\nT,Pie,P,10,20", "P", "22.00"),
+    ("SKU,Name,Default price,Price [Corner]\nL,Jam,variable,", "L", ""),
+    ("SKU,Name,Default price,Price [Corner]\nL,Jam,30,", "L", "33.00"),
+    ("System ID,UPC,Custom SKU,Item,Price,Tax\n210000041889,,R,Cap,10,Yes", "2100000418893", "11.00"),
+    ("item_id,description,price,TaxRate\nX,Pen,1,19", "X", ""),
+];
+
+#[test]
+fn what_other_systems_write_is_never_misread() {
+    runtime().block_on(async {
+        let here = tempfile::tempdir().expect("a folder");
+        let lane = new_store(&here.path().join("lane")).await;
+        for (file, code, total) in SIBLINGS {
+            let report = import(&lane, "file.csv", file, &[]);
+            eprintln!("{file}: {report}");
+            match total.is_empty() {
+                true => assert!(lane.try_do(crate::common::scan(code)).await.is_err()),
+                false => assert_eq!(sell(&lane, code).await.totals.total.to_string(), *total),
+            }
+        }
+    });
+}

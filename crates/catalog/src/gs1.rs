@@ -282,7 +282,7 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
     };
     let on_goods = [
         "01", "1", "20", "21", "22", "240", "241", "30", "31", "32", "39", "42", "700", "710",
-        "711", "712", "713", "714", "715", "91",
+        "711", "712", "713", "714", "715", "8005", "8008", "91",
     ];
     if !on_goods.iter().any(|start| ai.starts_with(start)) || before.iter().any(|e| e.ai == ai) {
         return;
@@ -358,7 +358,13 @@ fn digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
         .map(|pair| (pair[0], pair[1]));
     let in_query = query.split('&').filter_map(|part| part.split_once('='));
     for (name, value) in in_path.chain(in_query) {
-        let ai = primary_key(name).unwrap_or(name);
+        // Links of the first version may have names for their identifiers.
+        let ai = match name {
+            "lot" => "10",
+            "exp" => "17",
+            "ser" => "21",
+            _ => primary_key(name).unwrap_or(name),
+        };
         // The rest of the address does not matter here.
         let known = ai.len() >= 2
             && ai.bytes().all(|b| b.is_ascii_digit())

@@ -179,6 +179,7 @@ struct Seen {
     rows: BTreeMap<u64, u64>,
     departments: BTreeSet<DepartmentId>,
     no_tax: bool,
+    recalls: BTreeMap<String, crate::Recall>,
 }
 
 /// The records of a CSV file, read as they are asked for. As an iterator it reads for an empty store.

@@ -579,7 +579,7 @@ fn recalls_are_read() {
             r#"recall 1 false ["L7", "L8"] 'glass'"#,
             "recall 2 true [] 'salmonella'",
             "recall 3 false [] 'lifted'",
-            "line 5, item_id '1': line 2 has it already: change one of the two",
+            r#"recall 1 false ["L7", "L8", "L9"] 'again'"#,
         ],
     );
 }

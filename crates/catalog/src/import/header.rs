@@ -11,7 +11,7 @@ use super::{ColumnMap, ImportKind, ImportProblem};
 const ITEMS: &[&str] = &[
     "item_id product_id sku variant_sku custom_sku default_code internal_reference item_number item_no item_code \
      product_code artikelnummer art_nr référence referencia",
-    "gtin upc ean barcode variant_barcode gtin_upc* ean13 ean_13 isbn strichcode code_barres código_de_barras",
+    "gtin upc ean barcode barcodes variant_barcode* gtin_upc* ean13 ean_13 isbn strichcode code_barres código_de_barras",
     "description name item_name product_name title item product bezeichnung artikel nom désignation nombre",
     "department reporting_category category categories type product_category* categ_id* pos_categ* warengruppe \
      kategorie catégorie rayon categoría",
@@ -30,6 +30,8 @@ const ITEMS: &[&str] = &[
     "taxable variant_taxable charge_tax tax_status",
     "weighed sold_by_weight to_weight to_weigh_with_scale",
     "alcohol contains_alcohol",
+    "local_price",
+    "sale_price",
     "tax_flag",
     "archived",
     "parent",
@@ -74,19 +76,11 @@ const CUSTOMERS: &[&str] = &[
 ];
 /// Fields that several columns may fill.
 const MANY: [&str; 3] = ["gtin", "option", "tax_flag"];
-/// A column with one of these words is never left out unless a map says so, or another one gives the tax.
-const TAX_WORDS: [&str; 11] = [
-    "tax",
-    "taxes",
-    "taxed",
-    "vat",
-    "gst",
-    "mwst",
-    "steuer",
-    "steuersatz",
-    "tva",
-    "iva",
-    "btw",
+/// A column with one of these words, or with "tax" or "steuer" in one, is never left out unless a map says so, or
+/// another one gives the tax.
+const TAX_WORDS: [&str; 13] = [
+    "vat", "vatrate", "vatcode", "gst", "hst", "pst", "moms", "ust", "impuesto", "mwst", "tva",
+    "iva", "btw",
 ];
 
 fn columns(kind: ImportKind) -> &'static [&'static str] {
@@ -154,7 +148,9 @@ impl Header {
     fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
         let mut plain: Vec<String> = names.iter().map(|name| plain_name(name)).collect();
         let has = |wanted: &str| plain.iter().any(|name| name == wanted);
-        let is_foreign = !has("item_id") && !has("department");
+        let (is_square, is_lightspeed_r) = (has("token"), has("system_id"));
+        let (has_default_price, has_category) = (has("default_price"), has("category"));
+        let is_foreign = is_lightspeed_r || (!has("item_id") && !has("department"));
         let (has_name, has_parents) = (
             ["name", "item_name", "product_name", "title"]
                 .into_iter()
@@ -170,7 +166,12 @@ impl Header {
                 "in_stock" if name.ends_with('?') => plain.clear(),
                 "inventory_tracker" | "inventory_policy" => plain.clear(),
                 _ if name.starts_with("Tax - ") => *plain = "tax_flag".to_owned(),
-                // Loyverse names the store.
+                "department" if is_lightspeed_r && has_category => plain.clear(),
+                "tax" if is_lightspeed_r => *plain = "taxable".to_owned(),
+                // Square and Loyverse name the location.
+                _ if (is_square || has_default_price) && name.starts_with("Price ") => {
+                    *plain = "local_price".to_owned()
+                }
                 _ if name.starts_with("Price [") => *plain = "selling_price".to_owned(),
                 _ => {}
             }
@@ -267,9 +268,9 @@ impl Header {
                 }
                 None if wants_tax
                     && !map.contains_key(name)
-                    && plain_name(name)
-                        .split('_')
-                        .any(|word| TAX_WORDS.contains(&word)) =>
+                    && plain_name(name).split('_').any(|word| {
+                        TAX_WORDS.contains(&word) || word.contains("tax") || word.contains("steuer")
+                    }) =>
                 {
                     Some(format!(
                         "the column '{name}' may be a tax: map it to tax, or to nothing"

@@ -41,6 +41,8 @@ pub struct ImportSummary {
 pub struct Merger {
     seen: Seen,
     taxes: Vec<TaxCategory>,
+    /// The standard tax, or the only one, before the file added any.
+    usual_tax: Option<String>,
     summary: ImportSummary,
     /// With the first line and the number of rows.
     notes: BTreeMap<String, (u64, u64)>,
@@ -55,6 +57,7 @@ impl Merger {
     /// For a store with these tax categories.
     pub fn new(taxes: Vec<TaxCategory>) -> Merger {
         Merger {
+            usual_tax: tax_names::usual_tax(&taxes),
             taxes,
             ..Merger::default()
         }
@@ -118,8 +121,19 @@ impl Merger {
         for (field, text) in before.iter().flatten() {
             let is_replaced = match *field {
                 "price" => PRICES.into_iter().any(is_stated),
-                "sold_by" => PRICES[1..].iter().any(|field| is_stated(field)),
-                "description" => is_stated("product_type"),
+                "sold_by" => {
+                    PRICES[1..].iter().any(|field| !patch.get(field).is_empty())
+                        || (is_stated("weighed")
+                            && patch.yes("weighed") == Ok(false)
+                            && matches!(text.as_str(), "kg" | "lb"))
+                }
+                // Other systems say so in the price column.
+                "open_price" => {
+                    patch.is_foreign
+                        && !matches!(patch.get("price"), "" | "0")
+                        && is_stated("price")
+                }
+                "description" => is_stated("product_type") && !patch.is_foreign,
                 _ => false,
             };
             if !is_stated(field) && !is_replaced {
@@ -136,7 +150,7 @@ impl Merger {
             (ImportKind::Taxes, _) => taxes::tax(&patch, patch.currency, &mut self.seen),
             (ImportKind::Employees, _) => people::employee(&patch, &mut self.seen),
             (ImportKind::Customers, _) => people::customer(&patch, &mut self.seen),
-            (ImportKind::Recalls, _) => reference::recall(&patch, &mut self.seen),
+            (ImportKind::Recalls, _) => self.recall(&mut patch, store),
         };
         let records = made.map_err(|Problems(problems)| problems)?;
         for record in records.iter().filter(|record| patch.kind.is(record)) {
@@ -147,6 +161,24 @@ impl Merger {
             }
         }
         Ok(records)
+    }
+
+    /// A recall notice names goods by their barcode as often as by their number.
+    fn recall(&mut self, patch: &mut RowPatch, store: Store<'_>) -> Result<Vec<Record>, Problems> {
+        let named = patch.get("item_id");
+        let by_code = |store: &dyn Reference| store.item_by_code(&reference::any_code(named).ok()?);
+        match store.map(|store| store.item(&named.into()).or_else(|| by_code(store))) {
+            Some(Some(item)) => patch.set("item_id", item.id.0),
+            Some(None) => self.note(
+                patch.row,
+                &format!(
+                    "The store has no item {named}, so this recall stops nothing: check the number"
+                ),
+            ),
+            None => {}
+        }
+        let held = store.and_then(|store| store.recall(&patch.get("item_id").into()));
+        reference::recall(patch, held, &mut self.seen)
     }
 
     fn tax_with_old_parts(
@@ -190,6 +222,12 @@ impl Merger {
                 &format!("The price is taken to be per {unit}; a column sold_by can say otherwise"),
             );
         }
+        if !patch.get("sale_price").is_empty() {
+            self.note(
+                patch.row,
+                "Has a sale price and is sold at its regular price: write a promotion for the sale",
+            );
+        }
         if patch.yes("alcohol")? && patch.get("age_min").is_empty() {
             self.note(
                 patch.row,
@@ -220,6 +258,14 @@ impl Merger {
             None => None,
         };
         let mut records = reference::item(patch, patch.currency, &mut self.seen)?;
+        let is_counted =
+            matches!(records.last(), Some(Record::Item(item)) if item.sold_by == Unit::Each);
+        if is_counted && stock.is_some_and(|milli| milli % 1000 != 0) {
+            self.note(
+                patch.row,
+                "Stock is no whole number of pieces: write thousands without a point or comma",
+            );
+        }
         // What the store has already keeps its name.
         records.retain(|record| match (record, store) {
             (Record::Department(new), Some(store)) => store.department(&new.id).is_none(),
@@ -308,7 +354,12 @@ fn identify(patch: &mut RowPatch, store: Store<'_>) {
     let end = best
         .chars()
         .skip(best.chars().count().saturating_sub(INTERNAL_CHARS_MAX));
-    let id = known.map_or_else(|| end.collect(), |item| item.id.0);
+    // A barcode that only says which item is meant leaves that item's other barcodes alone.
+    let is_only_key = known.is_some() && !patch.has("item_id") && !patch.get("gtin").contains(';');
+    let id: String = known.map_or_else(|| end.collect(), |item| item.id.0);
+    if is_only_key {
+        patch.cells.remove("gtin");
+    }
     patch.set("item_id", id);
 }
 

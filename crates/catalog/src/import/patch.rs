@@ -18,7 +18,8 @@ const SHOWN_CHARS_MAX: usize = 60;
 /// The most characters of a cell.
 pub(super) const TEXT_CHARS_MAX: usize = 200;
 /// What a variation takes from its product where it says nothing itself.
-const INHERITED: [&str; 7] = [
+const INHERITED: [&str; 8] = [
+    "gift_card",
     "description",
     "department",
     "brand",
@@ -182,11 +183,12 @@ impl Translator {
     /// What cannot be read stays as it is, and is refused with the rest of the row.
     fn spelled(&mut self, field: &str, column: &str, text: String) -> String {
         match field {
-            "price" | "price_per_kg" | "price_per_lb" | "deposit" | "floor" => {
+            "price" | "local_price" | "price_per_kg" | "price_per_lb" | "deposit" | "floor" => {
                 plain_amount(&text, self.currency, self.comma_is_decimal).unwrap_or(text)
             }
             "stock"
                 if !self.comma_is_decimal
+                    && !text.starts_with("0,")
                     && text.split(',').nth(1).is_some_and(|group| group.len() == 3) =>
             {
                 text.replace(',', "")
@@ -198,6 +200,15 @@ impl Translator {
             "tax_flag" if yes_or_no(&text) == Some(false) => "none".to_owned(),
             "tax_flag" => column.trim_start_matches("Tax - ").replace(['"', ';'], ""),
             "option" if matches!(text.as_str(), "Regular" | "Default Title") => String::new(),
+            // What WooCommerce and Lightspeed R call the standard tax.
+            "tax"
+                if matches!(
+                    (column, text.as_str()),
+                    ("Tax class", "") | ("Tax Class", "Item")
+                ) =>
+            {
+                "standard".to_owned()
+            }
             "tax" if text == "parent" => String::new(),
             _ => text,
         }
@@ -243,6 +254,13 @@ fn fold_item(patch: &mut RowPatch) -> Result<(), ImportProblem> {
                 patch.get("option").replace(';', ", ")
             ),
         );
+    }
+    if let Some(local) = patch
+        .cells
+        .remove("local_price")
+        .filter(|price| !price.is_empty())
+    {
+        patch.set("price", local);
     }
     if patch.get("price").eq_ignore_ascii_case("variable") {
         patch.set("price", "0");

@@ -337,27 +337,44 @@ pub(super) fn department(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record
     Ok(vec![Record::Department(department)])
 }
 
-/// Goods that must not be sold: an item and its lots divided by `;`, or `*` for all of it. A row
-/// without lots lifts the item's recall.
-pub(super) fn recall(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
-    let numbered = own_number(cells).map(|id| (id, ItemCode::Internal(id.to_owned())));
-    let told = both(cells.text("recalled_lots"), cells.text("reason"));
-    let ((id, own), (text, reason)) = both(numbered, told)?;
-    let lots: Vec<String> = text
-        .split(';')
-        .map(str::trim)
-        .filter(|lot| !lot.is_empty() && *lot != "*")
-        .map(str::to_owned)
-        .collect();
-    if lots.len() > Recall::LOTS_MAX {
-        let why = "recall all of it with *";
-        return Err(cells.problem("recalled_lots", why).into());
+/// Goods that must not be sold: an item and its lots, or `*` for all of it. They are added to the lots that are
+/// recalled already. Only an empty cell lifts the item's recall.
+pub(super) fn recall(
+    cells: &RowPatch,
+    held: Option<Recall>,
+    seen: &mut Seen,
+) -> Result<Vec<Record>, Problems> {
+    let field = "recalled_lots";
+    let (id, reason) = both(own_number(cells), cells.text("reason"))?;
+    if !cells.has(field) {
+        return Err(cells.problem(field, "write the lots, or * for all").into());
     }
-    seen.note(cells, &[("item_id", own.key())])?;
-    Ok(vec![Record::Recall(Recall {
+    let text = cells.get(field);
+    let before = seen
+        .recalls
+        .get(id)
+        .cloned()
+        .or(held)
+        .filter(|_| !text.is_empty());
+    let (mut all_lots, mut lots) = before
+        .map(|old| (old.all_lots, old.lots))
+        .unwrap_or_default();
+    // A comma may be part of a lot, or stand between two.
+    for lot in text.split(';').chain(text.split([';', ','])).map(str::trim) {
+        all_lots |= lot == "*";
+        if !matches!(lot, "" | "*") && !lots.iter().any(|known| known == lot) {
+            lots.push(lot.to_owned());
+        }
+        if lots.len() > Recall::LOTS_MAX {
+            return Err(cells.problem(field, "recall all of it with *").into());
+        }
+    }
+    let recall = Recall {
         item: ItemId::from(id),
-        all_lots: text == "*",
+        all_lots,
         lots,
         reason: reason.to_owned(),
-    })])
+    };
+    seen.recalls.insert(id.to_owned(), recall.clone());
+    Ok(vec![Record::Recall(recall)])
 }

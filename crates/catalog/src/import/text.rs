@@ -129,11 +129,13 @@ pub(super) fn plain_amount(
             text.replace(sign, "")
         });
     let bare = bare.trim();
+    let groups_by_comma =
+        !"EUR CHF BRL PLN SEK NOK DKK CZK RON TRY RUB UAH".contains(currency.code());
     match bare.split_once(['.', ',']) {
         Some((whole, rest)) if rest.len() == 3 && whole.len() <= 3 && whole != "0" => {
             match currency.minor_digits() {
                 0 => plain_number(&format!("{whole}{rest}")),
-                _ if bare.contains(',') && !comma_is_decimal => {
+                _ if bare.contains(',') && !comma_is_decimal && groups_by_comma => {
                     plain_number(&format!("{whole}{rest}"))
                 }
                 3 => plain_number(bare),
@@ -201,6 +203,7 @@ mod tests {
             ("₹1,23,456.00", "INR", false, Some("123456")),
             ("1.500", "JPY", true, Some("1500")),
             ("1.500", "EUR", true, None),
+            ("1,799", "EUR", false, None),
             ("£4.00", "USD", false, None),
             ("1.2.3", "USD", false, None),
             ("4E+12", "USD", false, None),

@@ -25,9 +25,17 @@ impl Merger {
             .map(str::trim)
             .chain(own)
             .filter(|text| !text.is_empty());
-        let codes: Vec<String> = texts
+        let system_id = patch.get("other_id");
+        let running = system_id
+            .parse::<u64>()
+            .ok()
+            .filter(|id| id / 1_000_000_000 == 210 && patch.has("gtin"));
+        let texts = texts.filter(|text| running.is_none() || *text != system_id);
+        let mut codes: Vec<String> = texts
             .map(|text| self.barcode(text, patch.row, store))
             .collect();
+        // That id is a running number, to which the label adds a check digit.
+        codes.extend(running.map(|id| format!("{id}{}", Gtin::check_digit(id))));
         if !codes.is_empty() {
             patch.set("gtin", codes.join(";"));
         }
@@ -63,8 +71,15 @@ impl Merger {
             }
         };
         // Weighed goods are often kept under their label with a value of zero.
-        let twelve = code
-            .trim_start_matches("i:")
+        // In North America twelve digits are a whole UPC, even with a zero for its check digit.
+        let is_upc = text.len() == 12
+            && store.is_some_and(|store| matches!(store.settings().currency.code(), "USD" | "CAD"));
+        let whole = if is_upc {
+            format!("0{text}")
+        } else {
+            code.replace("i:", "")
+        };
+        let twelve = whole
             .get(..EmbeddedLayout::DIGITS)
             .filter(|_| digits.is_some() && text.len() < 14);
         let label = twelve

@@ -43,13 +43,18 @@ impl Merger {
             });
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
-            (_, "" | "none" | "no" | "n" | "false" | "no-tax" | "exempt" | "zero" | "0") => {
-                NO_TAX.to_owned()
-            }
+            (
+                _,
+                "" | "none" | "no" | "n" | "false" | "no-tax" | "non-taxable" | "exempt" | "zero"
+                | "0",
+            ) => NO_TAX.to_owned(),
             (_, "yes" | "y" | "true" | "default-tax" | "taxable") => kept
                 .clone()
-                .or_else(|| self.usual_tax())
+                .or_else(|| self.usual_tax.clone())
                 .unwrap_or(STANDARD.to_owned()),
+            (_, STANDARD) if patch.is_foreign => {
+                self.usual_tax.clone().unwrap_or(STANDARD.to_owned())
+            }
             (_, name) => name.to_owned(),
         };
         let is_known = id == NO_TAX || self.taxes.iter().any(|tax| tax.id.0 == id);
@@ -81,7 +86,7 @@ impl Merger {
     }
 
     fn assume_tax(&mut self, patch: &mut RowPatch) {
-        let usual = self.usual_tax().filter(|_| patch.is_foreign);
+        let usual = self.usual_tax.clone().filter(|_| patch.is_foreign);
         let note = usual.as_ref().map_or(
             "The file has no tax column: new items are sold without tax".to_owned(),
             |id| format!("The file has no tax column: new items get the tax {id}"),
@@ -97,17 +102,14 @@ impl Merger {
             tax.included
         })
     }
+}
 
-    /// The store's standard tax, or its only one.
-    fn usual_tax(&self) -> Option<String> {
-        let mut levied = self.taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
-        let only = levied.next().filter(|_| levied.next().is_none());
-        self.taxes
-            .iter()
-            .find(|tax| tax.id.0 == STANDARD)
-            .or(only)
-            .map(|tax| tax.id.0.clone())
-    }
+/// A store's standard tax, or its only one.
+pub(super) fn usual_tax(taxes: &[TaxCategory]) -> Option<String> {
+    let mut levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
+    let only = levied.next().filter(|_| levied.next().is_none());
+    let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD);
+    standard.or(only).map(|tax| tax.id.0.clone())
 }
 
 /// The sum of the percentages in `GST (5%);PST (7%)`. A bare number is one from 4 up: 1 may be a class, and 0.2 a fifth.
