@@ -264,6 +264,11 @@ fn pins_badges_and_credit_notes_cannot_be_guessed() {
         lane.done(command(&format!("return {} 1", sold.barcode())))
             .await;
         lane.done(command("with credit -")).await;
+        let found = lane.client.json("/v1/receipts/1-000002").await.unwrap();
+        assert!(
+            found["tenders"].to_string().contains("\"C1-000002\""),
+            "{found}"
+        );
         lane.scan(item).await;
         for guess in ["C1-000002", "C1-000002-00000000"] {
             let refused = refusal(lane, &format!("with credit {guess}")).await;

@@ -414,9 +414,31 @@ impl From<&sale::SoldReceipt> for ReceiptFound {
                 })
                 .collect(),
             refunds: refunds.collect(),
-            receipt: receipt.clone(),
+            receipt: without_bearer_codes(receipt.clone()),
         }
     }
+}
+
+/// A receipt is found by its running number, so it must not give away codes that can be spent.
+fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
+    let last_four = |number: &str| {
+        String::from_iter(
+            number
+                .chars()
+                .skip(number.chars().count().saturating_sub(4)),
+        )
+    };
+    for tender in &mut receipt.tenders {
+        match tender {
+            sale::Tender::StoreCredit { number, .. } => *number = sale::credit_note_label(number),
+            sale::Tender::GiftCard { number, .. } => *number = last_four(number),
+            _ => {}
+        }
+    }
+    for line in &mut receipt.lines {
+        line.detail.gift_card = line.detail.gift_card.as_deref().map(last_four);
+    }
+    receipt
 }
 
 /// A sale that is put aside.

@@ -68,6 +68,33 @@ fn walk(value: &Value, digits_min: usize) -> bool {
 }
 
 fn holds(text: &str, digits_min: usize) -> bool {
+    let mut run = 0;
+    let is_garbled = text.chars().any(|key| {
+        run = azerty_digit(key).map_or(0, |_| run + 1);
+        run >= digits_min
+    });
+    let meant = || String::from_iter(text.chars().map(|key| azerty_digit(key).unwrap_or(key)));
+    holds_digits(text, digits_min) || (is_garbled && holds_digits(&meant(), digits_min))
+}
+
+/// The digit that a card reader means when it types for a US keyboard on a French one.
+fn azerty_digit(key: char) -> Option<char> {
+    Some(match key {
+        'à' => '0',
+        '&' => '1',
+        'é' => '2',
+        '"' => '3',
+        '\'' => '4',
+        '(' => '5',
+        '-' | '§' => '6',
+        'è' => '7',
+        '_' | '!' => '8',
+        'ç' => '9',
+        _ => return None,
+    })
+}
+
+fn holds_digits(text: &str, digits_min: usize) -> bool {
     let bytes = text.as_bytes();
     (0..bytes.len()).any(|at| {
         if !bytes[at].is_ascii_digit() {
@@ -111,7 +138,8 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
         if count >= digits_min && is_card_number(&digits[..count]) {
             return true;
         }
-        let separates = c.is_whitespace() || c.is_control() || matches!(c, '-' | '.' | '_' | '–');
+        let separates =
+            c.is_whitespace() || c.is_control() || matches!(c, '-' | '.' | '/' | '_' | '–');
         // Lists of sizes and dates have shorter groups, and a barcode is complete.
         if !separates || !matches!(group, 0 | 4..=8) {
             return false;
@@ -167,6 +195,8 @@ mod tests {
             ("3782 822463 1000#", 1),
             ("table 12 4111-1111-1111-111# 12 30", 1),
             ("4111.1111.1111.111#", 1),
+            ("4111/1111/1111/111#", 1),
+            ("'&&&&&&&&&&&&&&#", 1),
             ("\u{2}411111111111111#", 1),
             (";999911111111111#=30121010000?", 10),
             ("%B999911111111111#^KING/ADA^3012101?", 10),

@@ -435,7 +435,10 @@ impl Task {
         error: &StorageError,
         state: &watch::Sender<Arc<RegisterState>>,
     ) {
+        // Wrong PINs count even where they cannot be journalled.
+        let wrong_pins = std::mem::take(&mut self.now.register.wrong_pins);
         self.now = before;
+        self.now.register.wrong_pins = wrong_pins;
         let message = error.to_string();
         let already = self.stopped.take();
         if already.as_ref().is_none_or(|s| s.reason != message) {

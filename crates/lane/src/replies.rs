@@ -160,7 +160,17 @@ impl Lane {
 
     /// Who is signed in, if they may do what a role may.
     pub fn needs(&self, role: Role) -> Result<Cashier, Problem> {
-        match self.working().cashier {
+        // They may have left, or lost their role, since they signed in.
+        let cashier = self.working().cashier;
+        let known = self.read(|tables| {
+            Ok(cashier
+                .as_ref()
+                .and_then(|cashier| StoreView::new(tables).employee(&cashier.employee)))
+        });
+        let known = known.map_err(unavailable)?;
+        match cashier
+            .filter(|cashier| known.is_none_or(|known| !known.left && known.role >= cashier.role))
+        {
             None => Err(self.refusal(Refusal::NotSignedIn)),
             Some(cashier) if cashier.role < role => {
                 Err(self.refusal(Refusal::NotAllowed { needs: role }))

@@ -3,7 +3,10 @@
 use catalog::{GoodsFilter, Item, SalesBan};
 use jiff::civil::Date;
 
-use crate::{Cart, Context, Line, LocalTime, Refusal};
+use crate::{Cart, CartPhase, Context, Line, LocalTime, Refusal};
+
+/// A payment that began before a ban may be finished for this long.
+const PAYMENT_GRACE_MS: u64 = 10 * 60 * 1000;
 
 impl Line {
     pub(crate) fn is_among(&self, goods: &GoodsFilter) -> bool {
@@ -18,7 +21,8 @@ pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> 
 }
 
 pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
-    if ctx.reference.settings().not_sold.is_empty() {
+    let began_in_time = matches!(cart.phase, CartPhase::Paying { at, .. } if ctx.now.unix_ms.abs_diff(at.unix_ms) <= PAYMENT_GRACE_MS);
+    if began_in_time || ctx.reference.settings().not_sold.is_empty() {
         return Ok(());
     }
     for line in cart

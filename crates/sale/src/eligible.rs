@@ -30,6 +30,21 @@ fn allows(rule: &TenderRule, line: &Line) -> bool {
             .is_some_and(|goods| line.is_among(goods))
 }
 
+/// Whether goods that food stamps paid for come back in a sale of goods that they may not pay for.
+pub(crate) fn exchanges_food_stamps(cart: &Cart, settings: &Settings) -> bool {
+    let Some(rule) = restriction(settings, FOOD_STAMPS) else {
+        return false;
+    };
+    let mut back = cart
+        .live_lines()
+        .filter_map(|line| line.detail.returned.as_ref());
+    let mut sold = cart
+        .live_lines()
+        .filter(|line| line.detail.returned.is_none());
+    back.any(|of| of.cost.tax_detail.food_stamps.is_some())
+        && sold.any(|line| line.is_money() || !allows(rule, line))
+}
+
 /// The most that a restricted tender may still pay, in minor units. No goods are paid for twice: any group of
 /// restricted tenders pays at most for the goods that one of them allows.
 pub(crate) fn payable_minor(cart: &Cart, totals: &Totals, settings: &Settings, kind: &str) -> i64 {

@@ -128,7 +128,8 @@ impl Receipt {
         for (line, total) in self.lines.iter().zip(&self.totals.lines) {
             let paid =
                 |part: &LineTotal| (part.net() + part.deposit + part.tax_on_top(&line.tax)).minor();
-            if line.takes_back().is_some() {
+            // Money for a gift card or an account counts with the goods that it buys.
+            if line.takes_back().is_some() || line.is_money() {
                 month.spent_minor = month.spent_minor.saturating_sub(paid(total));
                 continue;
             }

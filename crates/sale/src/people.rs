@@ -64,14 +64,14 @@ impl Who<'_> {
     }
 }
 
-/// The cashier at the register. One who has left the store may finish an open sale or training, but nothing
-/// else.
+/// The cashier at the register. One who has left the store or lost their role may finish an open sale or
+/// training, but nothing else.
 pub(crate) fn at_work<'a>(register: &'a Register, ctx: &Context<'_>) -> Option<&'a Cashier> {
     let cashier = register.cashier.as_ref()?;
     let is_busy = register.cart.is_some() || register.training.is_some();
     let has_left = || {
         let known = ctx.reference.employee(&cashier.employee);
-        known.is_some_and(|known| known.left)
+        known.is_some_and(|known| known.left || known.role < cashier.role)
     };
     (is_busy || !has_left()).then_some(cashier)
 }

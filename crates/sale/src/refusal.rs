@@ -56,6 +56,7 @@ worded! {
         BadDate,
         TenderNotForGoods { tender: String, left: Money },
         NoFoodStamps,
+        FoodStampsExchanged,
         PriceNeeded {
             scanned: String,
             description: String,

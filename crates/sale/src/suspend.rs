@@ -175,6 +175,8 @@ pub(crate) fn resume(
     };
     let anew = kept.filter(|kept| is_over(kept));
     let anew = anew.and_then(|kept| requote::costs_now(&open, kept.due, ctx));
+    // The sale counts on the day on which it is finished: its first day may be closed.
+    open.day = today;
     let mut events = vec![Event::Resumed {
         slip: slip.to_owned(),
         open: Box::new(open),

@@ -118,10 +118,13 @@ impl<'a> Paying<'a> {
         returns::kept_for_it(register, cart, ctx)?;
         unreceipted::still_within_limits(cart, ctx)?;
         let settings = ctx.reference.settings();
+        crate::bans::check_cart(cart, ctx)?;
         let (mut cart, book, mut events) = match cart.phase {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
-                crate::bans::check_cart(cart, ctx)?;
+                if eligible::exchanges_food_stamps(cart, &settings) {
+                    return Err(Refusal::FoodStampsExchanged);
+                }
                 let quoted = requote::as_paying_begins(cart, ctx);
                 (quoted.cart, quoted.book, quoted.events)
             }

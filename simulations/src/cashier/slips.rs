@@ -115,13 +115,16 @@ impl SimCashier {
         }
     }
 
-    /// A basket is taken up as it was put aside.
+    /// A basket is taken up as it was put aside, on whichever day.
     fn survives(&self, slip: &Slip, done: &Done) {
         let resumed = done.events.iter().find_map(|event| match event {
-            Event::Resumed { open, .. } => Some(open.as_ref()),
+            Event::Resumed { open, .. } => Some(Cart {
+                day: slip.open.day.clone(),
+                ..Cart::clone(open)
+            }),
             _ => None,
         });
-        if resumed != Some(&slip.open) {
+        if resumed.as_ref() != Some(&slip.open) {
             let what = format!(
                 "slip {} was put aside as {:?} and taken up as {resumed:?}",
                 slip.number, slip.open

@@ -120,6 +120,7 @@ async fn print(
             return answer(&local, lane.print_beside(Beside::CardSlip, &id).await);
         }
         Printable::CreditNote(id) => {
+            may_copy_credit_note(&local)?;
             return answer(&local, lane.print_beside(Beside::CreditNote, &id).await);
         }
         Printable::Slip(slip) => slips::slip_paper(&local, &slip)?,
@@ -207,4 +208,13 @@ async fn email(
     let to = local.lane.email_receipt(&asked.receipt, &asked.to).await;
     to.map(|to| Json(Recipient { to }))
         .map_err(|problem| Failure(StatusCode::CONFLICT, problem))
+}
+
+/// A copy can be spent like the original, so a supervisor must be signed in.
+pub(super) fn may_copy_credit_note(local: &Local) -> Result<(), Failure> {
+    local
+        .lane
+        .needs(catalog::Role::Supervisor)
+        .map(drop)
+        .map_err(super::failure)
 }

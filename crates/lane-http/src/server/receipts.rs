@@ -36,6 +36,9 @@ async fn receipt(
 ) -> Result<Rendered<ReceiptFound>, Failure> {
     let format = query.format.as_deref();
     if let Some(beside) = beside {
+        if matches!(beside, Beside::CreditNote) {
+            printer::may_copy_credit_note(&local)?;
+        }
         let laid_out = local.lane.beside(beside, &id);
         let (title, document) = laid_out.map_err(|error| printer::not_kept(&local, &error))?;
         return match format {

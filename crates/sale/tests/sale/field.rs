@@ -170,6 +170,10 @@ fn c1_goods_are_not_sold_in_banned_hours() {
     refused(&mut lane, "cash", "NotSoldNow");
     lane.now = sunday(30);
     paid(&mut lane, "cash");
+    // A cent that was paid in time does not buy the rest later.
+    lane.all("age 21 / scan 96385074 / cash 0.01");
+    lane.now = sunday(7 * 24 + 9);
+    refused(&mut lane, "cash", "NotSoldNow");
 }
 
 #[test]
@@ -210,4 +214,19 @@ fn t9_no_sale_starts_while_the_date_is_in_doubt() {
         testkit::words::show(&events[0]),
         "date 2026-11-28 09:30 by 101"
     );
+}
+
+#[test]
+fn food_stamps_buy_no_other_goods_by_an_exchange() {
+    let mut lane = lane_with(SNAP);
+    lane.all("scan 4006381333931 / with food-stamps / return 3-000001 1 / scan pen x 2");
+    refused(&mut lane, "cash", "FoodStampsExchanged");
+}
+
+#[test]
+fn an_order_counts_on_the_day_on_which_it_is_collected() {
+    let mut lane = lane_with("");
+    lane.all("scan pen / customer 701 / keep order");
+    lane.now = at(3 * 24 * 3600);
+    assert_eq!(paid(&mut lane, "resume S3-1 / cash").day.0, "2026-11-30");
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::bail;
 use api::{FirstGoods, FirstRun, Query, QueryReply};
-use catalog::{Employee, Record, Role, Settings, TaxCategory};
+use catalog::{Employee, Record, Reference, Role, Settings, TaxCategory};
 use demo::sample;
 use jiff::tz::TimeZone;
 use lane::{LANE_FILE, Lane};
@@ -117,18 +117,27 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     else {
         return Ok(QueryReply::Joined);
     };
+    // A lane that has lost its state knows of nobody either, until it has caught up.
+    if lane.authorize(&lane::Authorization::None).await.is_err() {
+        bail!("this store is set up already, or this register is still catching up with it");
+    }
     if !Employee::may_have_pin(&pin.0) {
         bail!("a PIN has 4 to 8 digits");
     }
     let known = COUNTRIES.iter().find(|known| known.code == country);
     let country = known.unwrap_or(&COUNTRIES[0]);
     let here = TimeZone::system();
+    // A machine at UTC was never told where it is.
+    let here = here
+        .iana_name()
+        .filter(|name| name.contains('/') && !name.starts_with("Etc/"));
+    let so_far = lane.read(|tables| Ok(StoreView::new(tables).settings()))?;
     let settings = Settings {
         store_name: name,
         currency: country.currency.parse()?,
-        time_zone: here.iana_name().unwrap_or(country.time_zone).to_owned(),
+        time_zone: here.unwrap_or(country.time_zone).to_owned(),
         language,
-        ..Settings::default()
+        ..Settings::clone(&so_far)
     };
     let employee = Employee {
         id: FIRST_EMPLOYEE.into(),
