@@ -152,6 +152,7 @@ pub enum Action {
     MergeCustomer,
     EraseCustomer,
     LastReceipt,
+    ReceiptByNumber,
     ReturnLoose,
     Empties,
     VoidReceipt,
@@ -419,6 +420,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::ReturnLoose, "do-return-loose", Icon::PackageOpen).within(&[Menu::Returns]).by(Role::Supervisor)
         .gives(&["return-unreceipted"]),
     row(Action::Empties, "do-empties", Icon::Recycle).within(&[Menu::Returns]).gives(&["return-empties"]),
+    row(Action::ReceiptByNumber, "do-receipt-number", Icon::Hash).within(&[Menu::Returns]).gives(&["receipt"]),
     row(Action::VoidReceipt, "do-void-receipt", Icon::Ban).by(Role::Supervisor).gives(&["void-receipt"]),
     row(Action::TakeGoodsBack, "do-take-goods-back", Icon::Undo2).gives(&["return"]),
 ];

@@ -34,6 +34,7 @@ pub enum Purpose {
     },
     Tax {
         line: u32,
+        taxes: Vec<Choice>,
     },
     Note {
         line: Option<u32>,
@@ -50,6 +51,7 @@ pub enum Purpose {
     },
     ReturnLoose,
     Empties,
+    Receipt,
     PriceCheck,
     Keep {
         kind: DocumentKind,
@@ -89,6 +91,7 @@ pub enum Purpose {
     PayOut,
     CountDrawer {
         currency: Currency,
+        foreign: Vec<Currency>,
     },
     /// Something that is done on a yes.
     Sure {
@@ -123,6 +126,7 @@ pub enum Purpose {
     /// Goods that were scanned and have no name yet.
     NewItem {
         code: String,
+        taxes: Vec<Choice>,
     },
 }
 
@@ -146,6 +150,8 @@ impl std::fmt::Debug for Form {
 pub enum FieldKind {
     /// An amount or a quantity.
     Number,
+    /// Whole pieces.
+    Count,
     /// Like a number, and with `%` behind it a percentage.
     Off,
     Text,
@@ -326,6 +332,7 @@ impl Purpose {
             Purpose::Return { .. } => "do-take-goods-back",
             Purpose::ReturnLoose => "do-return-loose",
             Purpose::Empties => "do-empties",
+            Purpose::Receipt => "do-receipt-number",
             Purpose::PriceCheck => "do-price-check",
             Purpose::Keep {
                 kind: DocumentKind::Quote,
@@ -442,7 +449,10 @@ impl Purpose {
                 f.reason(PRICE_REASONS),
             ],
             Purpose::PriceReason { .. } => vec![f.reason(PRICE_REASONS)],
-            Purpose::Tax { .. } => vec![f.text("ask-tax"), f.reason(WORK_REASONS)],
+            Purpose::Tax { taxes, .. } => vec![
+                f.of("ask-tax", FieldKind::Choice(taxes.clone())),
+                f.reason(WORK_REASONS),
+            ],
             Purpose::Note { .. } => vec![f.text("ask-note")],
             Purpose::Reference => vec![f.text("ask-reference")],
             Purpose::VoidSale => vec![f.reason(VOID_REASONS)],
@@ -455,6 +465,7 @@ impl Purpose {
                 f.reason(&back),
             ],
             Purpose::Empties => vec![f.text("ask-empties")],
+            Purpose::Receipt => vec![f.text("ask-receipt")],
             Purpose::PriceCheck => vec![f.text("ask-item")],
             Purpose::Keep { .. } => vec![f.optional("ask-until", FieldKind::Text)],
             Purpose::Stock => vec![
@@ -494,7 +505,7 @@ impl Purpose {
             Purpose::PayIn | Purpose::PayOut => {
                 vec![f.number("ask-amount"), f.reason(MONEY_REASONS)]
             }
-            Purpose::CountDrawer { currency } => count_fields(f, *currency),
+            Purpose::CountDrawer { currency, foreign } => count_fields(f, *currency, foreign),
             _ => return None,
         })
     }
@@ -540,7 +551,13 @@ impl Purpose {
                 true => f.optional("ask-email-other", FieldKind::Text),
                 false => f.text("ask-email"),
             }],
-            Purpose::NewItem { .. } => vec![f.text("ask-item-name"), f.number("ask-price")],
+            Purpose::NewItem { taxes, .. } => {
+                let mut fields = vec![f.text("ask-item-name"), f.number("ask-price")];
+                fields.extend(
+                    (taxes.len() > 1).then(|| f.of("ask-tax", FieldKind::Choice(taxes.clone()))),
+                );
+                fields
+            }
             _ => return None,
         })
     }
@@ -551,6 +568,10 @@ impl Purpose {
             Purpose::PriceCheck => {
                 let code = text(values, 0);
                 return Some(FormResult::Show(Query::Price { code }));
+            }
+            Purpose::Receipt => {
+                let receipt = text(values, 0);
+                return Some(FormResult::Show(Query::Receipt { receipt }));
             }
             Purpose::Vouch { id, .. } => {
                 return Some(FormResult::Query(Query::Approve {
@@ -583,11 +604,12 @@ impl Purpose {
                 let (receipt, to) = (receipt.clone(), text(values, 0));
                 return Some(FormResult::Query(Query::Email { receipt, to }));
             }
-            Purpose::NewItem { code } => {
+            Purpose::NewItem { code, .. } => {
                 return Some(FormResult::Query(Query::AddItem {
                     code: code.clone(),
                     description: text(values, 0),
                     price: text(values, 1),
+                    tax: some(values, 2).map(catalog::TaxId),
                 }));
             }
             Purpose::Return { receipt, lines } => {
@@ -599,14 +621,14 @@ impl Purpose {
                 )));
             }
             _ => self
-                .of_sale(values)
+                .of_sale(values, language)
                 .or_else(|| self.of_money(values))
                 .or_else(|| self.of_people(values, language))?,
         };
         Some(FormResult::Commands(vec![command]))
     }
 
-    fn of_sale(&self, values: &[String]) -> Option<Command> {
+    fn of_sale(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
             Purpose::Quantity { line } => Command::SetQuantity {
                 line: *line,
@@ -622,7 +644,7 @@ impl Purpose {
                 price(*line, &text(values, 0), &text(values, 1), text(values, 2))
             }
             Purpose::PriceReason { line, typed } => price(*line, "price", typed, text(values, 0)),
-            Purpose::Tax { line } => Command::OverrideTax {
+            Purpose::Tax { line, .. } => Command::OverrideTax {
                 line: *line,
                 tax: text(values, 0).as_str().into(),
                 reason: text(values, 1),
@@ -647,7 +669,8 @@ impl Purpose {
             }
             Purpose::Keep { kind } => Command::Keep {
                 kind: *kind,
-                until: some(values, 0).map(sale::BusinessDay),
+                until: some(values, 0)
+                    .map(|typed| sale::BusinessDay(day(&typed, language).unwrap_or(typed))),
             },
             Purpose::Sure { command, .. } => command.clone(),
             _ => return None,
@@ -688,8 +711,8 @@ impl Purpose {
                 amount: number(),
                 reason: text(values, 1),
             },
-            Purpose::CountDrawer { currency } => Command::CountDrawer {
-                counted: counted(*currency, values),
+            Purpose::CountDrawer { currency, foreign } => Command::CountDrawer {
+                counted: counted(*currency, foreign, values),
             },
             _ => return None,
         })
@@ -794,7 +817,7 @@ impl Form {
                     choice.map_or(value.clone(), |choice| choice.label.clone())
                 }
                 FieldKind::Number | FieldKind::Off => language.decimal(value),
-                FieldKind::Text => value.clone(),
+                FieldKind::Text | FieldKind::Count => value.clone(),
             };
             let label = field.label.trim_end_matches(['?', ' ']).to_owned();
             (label, shown)
@@ -927,20 +950,25 @@ fn stock_work(name: &str, note: String) -> StockWork {
 const COUNTED_BESIDES: [(&str, &str); 2] =
     [("count-cheques", "cheque"), ("count-vouchers", "voucher")];
 
-fn count_fields(f: Fields, currency: Currency) -> Vec<Field> {
+fn count_fields(f: Fields, currency: Currency, foreign: &[Currency]) -> Vec<Field> {
     let cash = pieces(currency).into_iter().map(|value| {
         let value = total(Money::from_minor(value, currency), f.0);
         Field {
             label: fill(f.0, "count-pieces", &[("value", &value)]),
-            ask: FieldKind::Number,
+            ask: FieldKind::Count,
             optional: true,
         }
     });
     let besides = COUNTED_BESIDES.map(|(text, _)| f.optional(text, FieldKind::Number));
-    cash.chain(besides).collect()
+    let foreign = foreign.iter().map(|of| Field {
+        label: fill(f.0, "count-foreign", &[("value", of.code())]),
+        ask: FieldKind::Number,
+        optional: true,
+    });
+    cash.chain(besides).chain(foreign).collect()
 }
 
-fn counted(currency: Currency, values: &[String]) -> Vec<CountedCash> {
+fn counted(currency: Currency, foreign: &[Currency], values: &[String]) -> Vec<CountedCash> {
     let pieces = pieces(currency);
     let cash = pieces.iter().zip(values).filter_map(|(value, count)| {
         Some(CountedCash {
@@ -952,12 +980,14 @@ fn counted(currency: Currency, values: &[String]) -> Vec<CountedCash> {
     let sums = values.get(pieces.len()..).unwrap_or_default();
     let besides = COUNTED_BESIDES
         .iter()
+        .map(|(_, of)| *of)
+        .chain(foreign.iter().map(Currency::code))
         .zip(sums)
-        .filter_map(|((_, of), sum)| {
+        .filter_map(|(of, sum)| {
             Some(CountedCash {
                 value: plain(sum)?,
                 pieces: 1,
-                of: Some((*of).to_owned()),
+                of: Some(of.to_owned()),
             })
         });
     cash.chain(besides).collect()

@@ -23,6 +23,13 @@ pub fn inputs(event: &Event) -> Vec<KeyInput> {
             vec![KeyInput::Text(text.clone())]
         }
         Event::Paste(text) => pasted(text),
+        // How a scanner types the separator between GS1 elements.
+        Event::Key {
+            physical_key: Some(egui::Key::CloseBracket),
+            pressed: true,
+            modifiers,
+            ..
+        } if modifiers.ctrl && !modifiers.alt => vec![KeyInput::Text("␝".to_owned())],
         Event::Key {
             key,
             pressed: true,
@@ -97,7 +104,8 @@ fn key_of(key: egui::Key) -> Option<Key> {
         egui::Key::F12,
     ];
     Some(match key {
-        egui::Key::Enter => Key::Enter,
+        // Some scanners end a code with Tab.
+        egui::Key::Enter | egui::Key::Tab => Key::Enter,
         egui::Key::Escape => Key::Escape,
         egui::Key::Backspace => Key::Backspace,
         egui::Key::Delete => Key::Delete,

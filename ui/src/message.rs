@@ -10,6 +10,8 @@ use crate::commands::Action;
 pub enum Message {
     /// Text from a keyboard, a scanner or the keys on the screen, without line ends.
     Typed(String),
+    /// The Shift key on the screen.
+    Shift,
     /// A key or a button of the command table.
     Do(Action),
     /// A line of the sale was touched.

@@ -269,6 +269,8 @@ pub struct Model {
     pub asked_ms: u64,
     /// The last thing that was done here was done by touch: whoever did it may have no keyboard.
     pub by_touch: bool,
+    /// The next letter that is touched is a capital or a sign.
+    pub shifted: bool,
     pub outbox: VecDeque<Queued>,
     /// While a job has its turn: the place in `outbox` for what comes of it, before all that was entered later.
     pub turn: Option<usize>,

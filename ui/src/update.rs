@@ -67,9 +67,10 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         }
         Message::Sell(code) => enter::tile(model, code),
         Message::Page(page) => model.page = page,
-        Message::NameItem(code) => open_form(model, Purpose::NewItem { code }),
+        Message::NameItem(code) => functions::name(model, code),
         Message::Cash(amount) => pay::touched(model, amount),
         Message::TakeBack(part) => pay::take_back(model, part),
+        Message::Shift => model.shifted = !model.shifted,
         Message::OtherParts => model.parts_page += 1,
         Message::Dismiss(place) => dismiss(model, place),
         Message::SignInAs(number) => model.signing_in = Some(number),
@@ -156,7 +157,7 @@ fn is_typed_ahead(model: &Model) -> bool {
     let Some(Job::Press { action, typed }) = model.outbox.back().map(|queued| &queued.job) else {
         return false;
     };
-    let asks = *action == Action::Price
+    let asks = matches!(action, Action::Price | Action::Submit)
         || (matches!(action, Action::Quantity | Action::Total) && typed.is_empty());
     asks && model.question.is_none()
         && model.panels.is_empty()
@@ -316,6 +317,7 @@ fn typed(model: &mut Model, text: &str) {
     }
     model.confirm = None;
     model.struck = None;
+    model.shifted = false;
     model.entry.push(text);
     lists::look(model);
 }

@@ -87,6 +87,9 @@ pub enum Query {
         description: String,
         /// Of a piece.
         price: String,
+        /// The standard one unless another is named.
+        #[serde(default)]
+        tax: Option<catalog::TaxId>,
     },
     /// Files on this register and its USB sticks that may hold goods.
     GoodsFiles,

@@ -50,5 +50,7 @@ pub struct LaneView {
     /// The currencies of which cash is taken, besides the store's own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub foreign_cash: Vec<Currency>,
+    /// The names of the tax categories.
+    pub taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     pub status: LaneStatus,
 }

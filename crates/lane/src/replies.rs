@@ -61,11 +61,7 @@ impl Lane {
             },
             Query::ReportX => self.report_x(),
             Query::Exceptions => self.exceptions(),
-            Query::Settle { number, decision } => {
-                let manager = self.needs(Role::Manager)?.employee.0;
-                self.settle(manager, number, &decision).await?;
-                Ok(QueryReply::Settled)
-            }
+            Query::Settle { number, decision } => self.decided(number, &decision).await,
             Query::Print { receipt, paper } => self.print_paper(&receipt, paper).await,
             Query::Email { receipt, to } => self
                 .email_receipt(&receipt, &to)
@@ -84,7 +80,8 @@ impl Lane {
                 code,
                 description,
                 price,
-            } => self.add_item(&code, description, &price).await,
+                tax,
+            } => self.add_item(&code, description, &price, tax).await,
             Query::Invite => self.invitation().await,
             Query::SetUp { .. }
             | Query::Join { .. }
@@ -149,6 +146,12 @@ impl Lane {
         Ok(QueryReply::Exceptions(found.collect()))
     }
 
+    async fn decided(&self, number: u64, decision: &str) -> Result<QueryReply, Problem> {
+        let manager = self.needs(Role::Manager)?.employee.0;
+        self.settle(manager, number, decision).await?;
+        Ok(QueryReply::Settled)
+    }
+
     async fn invitation(&self) -> Result<QueryReply, Problem> {
         let manager = self.needs(Role::Manager)?;
         let code = self.invite_as(&manager.employee.0).await?;
@@ -185,14 +188,17 @@ impl Lane {
         code: &str,
         description: String,
         price: &str,
+        tax: Option<catalog::TaxId>,
     ) -> Result<QueryReply, Problem> {
         let read = self.read(|tables| {
             let store = StoreView::new(tables);
             let (settings, departments) = (store.settings(), store.departments()?);
-            let tax = store.tax(&STANDARD_TAX.into());
-            Ok((settings, departments, tax.is_some()))
+            let tax = tax
+                .and_then(|id| store.tax(&id))
+                .or_else(|| store.tax(&STANDARD_TAX.into()));
+            Ok((settings, departments, tax))
         });
-        let (settings, departments, has_tax) = read.map_err(unavailable)?;
+        let (settings, departments, tax) = read.map_err(unavailable)?;
         let cashier = self.needs(settings.role_for(Permission::OverridePrice))?;
         if catalog::code_holds_card_data(code) || catalog::holds_card_data(&description) {
             return Err(self.refusal(Refusal::CardData));
@@ -212,7 +218,7 @@ impl Lane {
             price,
             earlier_prices: Vec::new(),
             price_since: BookVersion::default(),
-            tax: if has_tax { STANDARD_TAX } else { "none" }.into(),
+            tax: tax.map_or_else(|| "none".into(), |tax| tax.id),
             age_min: None,
             deposit: None,
             codes: ItemCode::parse(code).into_iter().collect(),

@@ -62,6 +62,7 @@ struct Applied {
     entries: u64,
     hq_cursor: u64,
     published: u64,
+    taxes: std::collections::BTreeMap<catalog::TaxId, String>,
     settings: Arc<Settings>,
 }
 
@@ -208,6 +209,7 @@ impl Composer {
             terminal_prompt: self.parts.terminal.as_ref().and_then(|it| it.prompt()),
             approvals: self.parts.approvals.borrow_and_update().clone(),
             foreign_cash: settings.foreign_cash.iter().map(|of| of.currency).collect(),
+            taxes: applied.taxes.clone(),
             status,
         }
     }
@@ -236,6 +238,7 @@ impl Composer {
                 entries: 0,
                 hq_cursor: 0,
                 published: 0,
+                taxes: Default::default(),
                 settings: Arc::new(settings()),
             })
         })
@@ -262,6 +265,14 @@ impl Composer {
                 entries: store.entries()?,
                 hq_cursor: store.hq_cursor()?,
                 published: store.published()?.last,
+                taxes: match known {
+                    Some(known) => known.taxes.clone(),
+                    None => store
+                        .taxes()?
+                        .into_iter()
+                        .map(|tax| (tax.id, tax.name))
+                        .collect(),
+                },
                 settings,
             })
         });

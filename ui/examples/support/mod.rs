@@ -606,6 +606,7 @@ impl Inside {
                 code,
                 description,
                 price,
+                ..
             } => {
                 let row = ("4011", "", "household", "0.00", Unit::Each);
                 self.store.items.push(Item {
@@ -712,6 +713,9 @@ impl Inside {
             }),
             newest_total: None,
             foreign_cash: vec![Currency::EUR],
+            taxes: [("food", "Food"), ("standard", "Sales tax")]
+                .map(|(id, name)| (id.into(), name.to_owned()))
+                .into(),
             approvals: {
                 let own = self.asked.iter();
                 let own = own.filter(|open| open.holds(&self.register));

@@ -277,7 +277,18 @@ fn complete(command: &mut Command, lack: &Lack, text: Option<String>) {
 
 fn panel(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
+    let receipt = sale::ReceiptCode::parse(&text);
     match model.panels.last().cloned() {
+        // A barcode is checked, wherever it is scanned.
+        Some(Panel::Form(Form {
+            purpose: Purpose::Receipt,
+            ..
+        })) if receipt.as_ref().is_some_and(|code| code.secret.is_some()) => over_panel(model),
+        Some(Panel::Menu(Menu::Returns))
+            if receipt.as_ref().is_some_and(|code| code.secret.is_none()) =>
+        {
+            pressed(model, Action::Returns)
+        }
         Some(Panel::Form(form)) => answer_form(model, &form, &text),
         Some(Panel::List(list)) => answer_list(model, &list, &text),
         Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
@@ -317,7 +328,7 @@ fn over_panel(model: &mut Model) {
 }
 
 fn answer_list(model: &mut Model, list: &Listing, text: &str) {
-    if is_barcode(text) && list.of != ListOf::Customers {
+    if list.of != ListOf::Customers && (is_barcode(text) || sale::is_bearer_code(text)) {
         return over_panel(model);
     }
     if let Ok(number @ 1..) = text.parse::<usize>()
@@ -373,6 +384,7 @@ fn answer_form(model: &mut Model, form: &Form, text: &str) {
         },
         _ if text.is_empty() => field.optional.then(String::new),
         FieldKind::Number => plain(text),
+        FieldKind::Count => text.parse::<u32>().ok().map(|count| count.to_string()),
         FieldKind::Off => match text.strip_suffix('%') {
             Some(percent) => plain(percent).map(|percent| format!("{percent}%")),
             None => plain(text),
@@ -446,7 +458,7 @@ fn on_the_way(model: &mut Model, form: &Form) {
         (Purpose::Approval { command }, [reason]) if !has_reason(command) => {
             answers::ask_others(model, command.as_ref().clone(), reason.clone());
         }
-        (Purpose::NewItem { code }, [_]) => model.naming = Some(code.clone()),
+        (Purpose::NewItem { code, .. }, [_]) => model.naming = Some(code.clone()),
         (Purpose::GiftCard, [number]) => {
             let number = number.clone();
             ask(model, Query::GiftCard { number });

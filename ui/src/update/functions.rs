@@ -6,7 +6,7 @@ use sale::{Command, DocumentKind, PayWith, Refusal};
 use super::{ask, close_panels, enter, lists, open, open_form, pay, refuse, send, tell};
 use crate::commands::{Action, Menu, Situation};
 use crate::entry::is_barcode;
-use crate::form::Purpose;
+use crate::form::{Choice, Purpose};
 use crate::message::Effect;
 use crate::model::{Job, Model, Scheme, TextScale};
 use crate::numbers::plain;
@@ -54,6 +54,11 @@ pub(super) fn act(model: &mut Model, action: Action) {
         Action::ReportX => await_answer(model, Query::ReportX),
         Action::LastReceipt => match model.receipt_name() {
             Some(receipt) => await_answer(model, Query::Receipt { receipt }),
+            None => tell(model, "told-no-receipt", &[], ""),
+        },
+        Action::ReceiptByNumber => open_form(model, Purpose::Receipt),
+        Action::VoidReceipt => match model.receipt_name() {
+            Some(receipt) => open_form(model, Purpose::VoidReceipt { receipt }),
             None => tell(model, "told-no-receipt", &[], ""),
         },
         Action::PrintElsewhere => await_answer(model, Query::PrintElsewhere),
@@ -145,10 +150,11 @@ fn ask_first(model: &mut Model, action: Action) {
     };
     let line = model.marked().map(|line| line.number);
     let customer = customer_number(model);
+    let taxes = tax_choices(model);
     let keep = |kind| Purpose::Keep { kind };
     let sure = |text, command| Purpose::Sure { text, command };
     let purpose = match (action, line, customer) {
-        (Action::Tax, Some(line), _) => Purpose::Tax { line },
+        (Action::Tax, Some(line), _) => Purpose::Tax { line, taxes },
         (Action::Tax, None, _) => return refuse(model, &Refusal::NoSale),
         (Action::Note, ..) => Purpose::Note {
             line: model.selected,
@@ -166,6 +172,7 @@ fn ask_first(model: &mut Model, action: Action) {
         (Action::PayOut, ..) => Purpose::PayOut,
         (Action::CountDrawer, ..) => Purpose::CountDrawer {
             currency: view.currency,
+            foreign: view.foreign_cash.clone(),
         },
         (Action::ReportZ, ..) => sure("do-report-z", Command::ReportZ),
         (Action::CloseDay, ..) => sure("do-close-day", Command::CloseDay),
@@ -197,10 +204,6 @@ fn ask_first(model: &mut Model, action: Action) {
         }
         (Action::ReturnLoose, ..) => Purpose::ReturnLoose,
         (Action::Empties, ..) => Purpose::Empties,
-        (Action::VoidReceipt, ..) => match model.receipt_name() {
-            Some(receipt) => Purpose::VoidReceipt { receipt },
-            None => return tell(model, "told-no-receipt", &[], ""),
-        },
         _ => return,
     };
     open_form(model, purpose);
@@ -223,6 +226,24 @@ fn customer_number(model: &Model) -> Option<catalog::CustomerId> {
     customer.map(|(id, _, _)| id.clone())
 }
 
+/// The standard tax first. Of several with one name, one is offered.
+fn tax_choices(model: &Model) -> Vec<Choice> {
+    let mut taxes = Vec::from_iter(model.view.iter().flat_map(|view| &view.taxes));
+    taxes.sort_by_key(|(id, _)| id.0 != "standard");
+    let mut names = std::collections::BTreeSet::new();
+    taxes.retain(|(_, name)| names.insert(name.as_str()));
+    let choices = taxes.into_iter().map(|(id, name)| Choice {
+        label: name.clone(),
+        value: id.0.clone(),
+    });
+    choices.collect()
+}
+
+pub(super) fn name(model: &mut Model, code: String) {
+    let taxes = tax_choices(model);
+    open_form(model, Purpose::NewItem { code, taxes });
+}
+
 /// Names the goods that were scanned last and that nobody knows.
 fn name_item(model: &mut Model) {
     let unknown = model
@@ -231,7 +252,7 @@ fn name_item(model: &mut Model) {
         .rev()
         .find(|refused| refused.is_unknown);
     match unknown.map(|refused| refused.code.clone()) {
-        Some(code) => open_form(model, Purpose::NewItem { code }),
+        Some(code) => name(model, code),
         None => tell(model, "told-scan-first", &[], ""),
     }
 }

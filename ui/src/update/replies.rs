@@ -39,7 +39,7 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
             fill_list(model, ticket, found, |_, (number, about)| ListRow {
                 title: about.clone(),
                 pick: Pick::Settle { number, about },
-                ..plain_row(String::new(), number.to_string())
+                ..plain_row(String::new(), String::new())
             });
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),

@@ -58,10 +58,14 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: Pad) {
 
 /// Letters and digits, with what the store's language writes besides.
 pub fn letters(c: &mut Canvas<'_>, rect: Rect) {
+    let shifted = c.model.shifted;
     let more = match c.model.language() {
-        catalog::Language::German => "äöüß",
+        catalog::Language::French if shifted => "êâôî",
         catalog::Language::French => "éèàç",
+        catalog::Language::Spanish if shifted => "Ñíúü",
+        catalog::Language::German if shifted => "ÄÖÜé",
         catalog::Language::Spanish => "ñáéó",
+        catalog::Language::German => "äöüß",
         catalog::Language::English => "'&/+",
     };
     let [top, middle, bottom] = match c.model.language() {
@@ -69,18 +73,20 @@ pub fn letters(c: &mut Canvas<'_>, rect: Rect) {
         catalog::Language::French => ["azertyuiop", "qsdfghjklm", "wxcvbn-.@"],
         _ => ["qwertyuiop", "asdfghjkl-", "zxcvbnm.@"],
     };
-    let rows = ["1234567890", top, middle, bottom, more];
+    let digits = if shifted { "_*:,+/'&%#" } else { "1234567890" };
+    let rows = [digits, top, middle, bottom, more];
     let places: Vec<Rect> = grid(rect, COLUMNS, rows.len()).collect();
     for (row, keys) in rows.iter().enumerate() {
         for (column, key) in keys.chars().enumerate() {
-            let label = if key == 'ß' {
-                key.to_string()
+            let label = if shifted {
+                key.to_ascii_uppercase()
             } else {
-                key.to_uppercase().to_string()
-            };
+                key
+            }
+            .to_string();
             let button = Button::new(&label).size(theme::SIZE_NAME);
             if c.button(places[row * COLUMNS + column], &button) {
-                c.out.push(Message::Typed(key.to_string()));
+                c.out.push(Message::Typed(label.clone()));
             }
         }
     }
@@ -88,8 +94,12 @@ pub fn letters(c: &mut Canvas<'_>, rect: Rect) {
     if c.icon_button(places[39], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
     }
+    let shift = c.say("shift");
+    if c.icon_button(places[44], shift, Icon::ArrowBigUp) {
+        c.out.push(Message::Shift);
+    }
     let space = c.say("space");
-    if c.icon_button(places[44].union(places[46]), space, Icon::Space) {
+    if c.icon_button(places[45].union(places[46]), space, Icon::Space) {
         c.out.push(Message::Typed(" ".to_owned()));
     }
     let enter = c.say("do-submit");

@@ -239,10 +239,12 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
         body = below;
     }
     let answered = form.answered(language);
-    if !answered.is_empty() {
-        let rows = answered.len().div_ceil(2);
-        let (above, below) = split_top(body, ANSWER_HEIGHT * rows as f32);
-        for (place, (label, value)) in grid(above, 2, rows).zip(&answered) {
+    // One row for the last two answers, so that the keys below never move.
+    if form.purpose.fields(language).len() > 1 {
+        let (above, below) = split_top(body, ANSWER_HEIGHT);
+        for (place, (label, value)) in
+            grid(above, 2, 1).zip(&answered[answered.len().saturating_sub(2)..])
+        {
             let text = format!("{label}: {value}");
             c.left(
                 place,
@@ -278,7 +280,7 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
         }
         FieldKind::Number => keypad::show(c, below, Pad::Amount),
         FieldKind::Off => keypad::show(c, below, Pad::Off),
-        FieldKind::Secret => keypad::show(c, below, Pad::Digits),
+        FieldKind::Secret | FieldKind::Count => keypad::show(c, below, Pad::Digits),
         FieldKind::Text => keypad::letters(c, below),
     }
 }
@@ -301,7 +303,7 @@ fn about(c: &Canvas<'_>, form: &Form) -> Option<String> {
         | Purpose::QuantityReason { line, .. }
         | Purpose::Price { line }
         | Purpose::PriceReason { line, .. }
-        | Purpose::Tax { line }
+        | Purpose::Tax { line, .. }
         | Purpose::Note { line: Some(line) } => {
             let lines = c.model.lines();
             let line = lines.iter().find(|of| of.number == *line);

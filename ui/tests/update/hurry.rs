@@ -13,6 +13,8 @@ const CASES: &[(&str, &str)] = &[
     ("{10001} <Enter> @hold 20 <F12> 6* @release {10002} <Enter>", "> 6 Milk"),
     ("{10001} <Enter> <F6> <Enter> 10% <Enter> <Enter>", "due 2.57"),
     ("{10001} <Enter> 2 <F6> <Enter> <F4> <F4>", "Enter it again"),
+    ("{10001} <Enter> <F12> <F12> <F8> 1-000001 <Enter>", "receipt 1-000001, back"),
+    ("!CountDrawer 12.50 <Enter>", "$100.00"),
     ("{10001} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "receipt 1-000001, back"),
 ];
 

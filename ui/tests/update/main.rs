@@ -1183,7 +1183,7 @@ fn a_new_shop_sells_after_a_few_answers() {
     check_in(
         Bench::first_run(),
         &format!(
-            "{} 777 <Enter> !NameItem Honey <Enter> 4.50 <Enter>",
+            "{} 777 <Enter> !NameItem Honey <Enter> 4.50 <Enter> <Enter>",
             places::FIRST_SHOP
         ),
         &expect![[r#"

@@ -34,10 +34,7 @@ const COMMANDS_BY_HAND: &[(&str, &str)] = &[
         "approved",
         "{10001} <Enter> 2.50 <F6> <Enter> 201 <Enter> 2222 <Enter>",
     ),
-    (
-        "override-tax",
-        "{10001} <Enter> !Tax standard <Enter> 1 <Enter>",
-    ),
+    ("override-tax", "{10001} <Enter> !Tax 1 <Enter> 1 <Enter>"),
     ("note", "{10001} <Enter> !Note fragile <Enter>"),
     ("suspend", "{10001} <Enter> <F7>"),
     ("keep", "{10001} <Enter> !KeepQuote <Enter>"),
@@ -57,7 +54,7 @@ const COMMANDS_BY_HAND: &[(&str, &str)] = &[
     ("pay-out", "!PayOut 5 <Enter> <Enter>"),
     (
         "count-drawer",
-        "!CountDrawer 1 <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter>",
+        "!CountDrawer 1 <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter>",
     ),
     ("report-z", "!ReportZ 1 <Enter>"),
     (
@@ -145,7 +142,7 @@ const QUERIES_BY_HAND: &[(&str, &str)] = &[
     ),
     (
         "add-item",
-        "777 <Enter> !NameItem Honey <Enter> 4.50 <Enter>",
+        "777 <Enter> !NameItem Honey <Enter> 4.50 <Enter> <Enter>",
     ),
     ("goods-files", "!ImportGoods"),
     ("import-goods", "!ImportGoods <Enter>"),

@@ -66,7 +66,7 @@ plays! {
     f33_a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
     f36_a_manager_has_doors_of_their_own: "F9, [Day and reports], -To look at, -Add a register, F9, [Sign out], 401, \
         Enter, 4444, Enter, F9, [Day and reports], +To look at, +Add a register";
-    f38_letters_by_touch: "{10017}, [S], [N], [-], [1], [Enter], +$43.19";
+    f38_letters_by_touch: "{10017}, [Capitals and signs], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
     f39_a_training_leaves_no_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Training], {10001}, 20, F12, \
         +Give back, F9, [Training], -Give back, -Training: nothing counts";
     a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, F12, \

@@ -137,6 +137,12 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
         currency: country.currency.parse()?,
         time_zone: here.unwrap_or(country.time_zone).to_owned(),
         language,
+        // Where the smallest coins are gone.
+        cash_rounding_minor: match country.code {
+            "CA" | "CH" | "IE" => 5,
+            "MX" => 10,
+            _ => so_far.cash_rounding_minor,
+        },
         ..Settings::clone(&so_far)
     };
     let employee = Employee {
