@@ -1,8 +1,8 @@
 //! An X server without a window manager, as on a register that shows nothing else: nobody gives a window its size or
 //! the keyboard there.
 
-use eframe::Frame;
 use egui::{Rect, pos2, vec2};
+use egui_winit::winit::window::Window;
 use raw_window_handle::{HasWindowHandle, RawWindowHandle};
 use x11rb::connection::Connection;
 use x11rb::protocol::randr::ConnectionExt as _;
@@ -21,8 +21,8 @@ pub enum CustomerScreen {
 }
 
 /// Fills the first monitor and takes the keyboard where no window manager does it.
-pub fn take_over(frame: &Frame) -> Option<CustomerScreen> {
-    let window = match frame.window_handle().ok()?.as_raw() {
+pub fn take_over(window: &Window) -> Option<CustomerScreen> {
+    let window = match window.window_handle().ok()?.as_raw() {
         RawWindowHandle::Xlib(handle) => u32::try_from(handle.window).ok()?,
         RawWindowHandle::Xcb(handle) => handle.window.get(),
         _ => return None,

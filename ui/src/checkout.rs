@@ -5,16 +5,15 @@
 use std::time::Duration;
 
 use api::LanePort;
-use egui::{Context, Ui, ViewportBuilder, ViewportCommand, ViewportId, vec2};
+use egui::{Context, Ui, ViewportCommand};
 
-use crate::bare_x11::CustomerScreen;
 use crate::keys;
 use crate::memory::ScreenMemory;
 use crate::message::{Effect, Message};
 use crate::model::{Look, Model, RETRY_MS, SLOW_MS};
 use crate::sound::Speaker;
 use crate::update::update;
-use crate::view::{customer_view, view};
+use crate::view::view;
 
 /// How often a lane that answers at once is asked again within one frame.
 const POLLS_MAX: usize = 64;
@@ -28,8 +27,6 @@ pub struct Checkout {
     drawn_lines: Option<usize>,
     /// What the window is called.
     title: String,
-    /// None until the window is on the screen.
-    pub(crate) customer_screen: Option<CustomerScreen>,
 }
 
 impl Checkout {
@@ -41,7 +38,6 @@ impl Checkout {
             cut: Vec::new(),
             drawn_lines: None,
             title: String::new(),
-            customer_screen: None,
         }
     }
 
@@ -118,42 +114,6 @@ impl Checkout {
         }
         self.listen(&ctx);
         self.wake_later(&ctx);
-        if self.model.look.customer_display {
-            self.show_customer(&ctx);
-        }
-    }
-
-    fn show_customer(&mut self, ctx: &Context) {
-        let window = ViewportBuilder::default()
-            .with_title(self.model.say("do-customer-display"))
-            .with_active(false);
-        let window = match self.customer_screen {
-            None => return,
-            Some(CustomerScreen::Missing) => return self.take(ctx, Message::NoSecondScreen),
-            Some(CustomerScreen::Window) => window.with_inner_size(vec2(1024.0, 600.0)),
-            Some(CustomerScreen::Monitor(pixels)) => {
-                let at = pixels / ctx.pixels_per_point();
-                window
-                    .with_position(at.min)
-                    .with_inner_size(at.size())
-                    .with_decorations(false)
-            }
-        };
-        let (events, is_closed) =
-            ctx.show_viewport_immediate(ViewportId::from_hash_of("customer"), window, |ui, _| {
-                customer_view(&self.model, ui);
-                ui.input(|input| (input.events.clone(), input.viewport().close_requested()))
-            });
-        self.model.look.customer_display = !is_closed;
-        // A window manager may have given that window the keyboard, and with it the scanner.
-        for message in events
-            .iter()
-            .flat_map(keys::inputs)
-            .filter_map(keys::message)
-        {
-            self.take(ctx, message);
-            ctx.request_repaint();
-        }
     }
 
     /// Something that happened outside.

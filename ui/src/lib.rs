@@ -5,7 +5,7 @@
 //! table ([`commands`]) drives buttons, keys and help; what needs more than a key is a [`form`]; one file has
 //! every colour and size ([`theme`]), and one the way to every text ([`words`]).
 //!
-//! The window holds no sale: a lane does, behind [`api::LanePort`]. Nothing here reads a clock or the network,
+//! The window holds no sale: a lane does, behind [`api::LanePort`]. Nothing here reads the time of day or the network,
 //! and no file but the one that says how this screen looks.
 
 mod bare_x11;
@@ -21,6 +21,7 @@ pub mod model;
 pub mod numbers;
 pub mod panel;
 pub mod pictures;
+mod screen;
 pub mod sound;
 pub mod status;
 pub mod theme;

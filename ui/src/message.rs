@@ -44,6 +44,7 @@ pub enum Message {
     CloseAsked,
     /// The customer's display has no place.
     NoSecondScreen,
+    CustomerDisplayClosed,
     /// The lane said something.
     Lane(Update),
     /// So many milliseconds the window has been open.

@@ -75,6 +75,7 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         Message::Dismiss(place) => dismiss(model, place),
         Message::SignInAs(number) => model.signing_in = Some(number),
         Message::CloseAsked => open_form(model, Purpose::CloseWindow),
+        Message::CustomerDisplayClosed => model.look.customer_display = false,
         Message::NoSecondScreen => {
             model.look.customer_display = false;
             tell(model, "told-no-second-screen", &[], "");

@@ -29,7 +29,7 @@ const IMPURE: [&str; 12] = [
     "libp2p",
     "mdns-sd",
     "egui",
-    "eframe",
+    "egui-winit",
     "openraft",
     "axum",
     "reqwest",
@@ -43,7 +43,7 @@ const KEPT_TO: [(&str, &[&str]); 8] = [
     ("libp2p", &["mesh"]),
     ("mdns-sd", &["mesh"]),
     ("rusqlite", &["storage", "hq", "simulations"]),
-    ("eframe", &["ui"]),
+    ("egui-winit", &["ui"]),
     ("axum", &["lane-http", "hq-http"]),
     (
         "reqwest",
@@ -93,7 +93,9 @@ const MAY_USE: [(&str, &[&str]); 11] = [
     ("consensus", &["providers", "storage", "wire", "ledger"]),
     (
         "ui",
-        &["api", "money", "i18n", "catalog", "sale", "devices"],
+        &[
+            "api", "money", "i18n", "catalog", "sale", "devices", "raster",
+        ],
     ),
     ("testkit", &["money", "catalog", "sale"]),
 ];

@@ -18,10 +18,9 @@ use ui::message::Message;
 use ui::model::Look;
 use ui::theme;
 
-use paint::Painter;
+use raster::Raster;
 use scenes::SCENES;
 
-mod paint;
 mod scenes;
 #[path = "../support/mod.rs"]
 mod support;
@@ -32,7 +31,7 @@ const FRAMES: usize = 3;
 /// A window that is never shown.
 struct Stage {
     context: Context,
-    painter: Painter,
+    raster: Raster,
     size: Vec2,
     zoom: f32,
     /// It shows the customer's display.
@@ -47,7 +46,7 @@ impl Stage {
         context.set_zoom_factor(zoom);
         Stage {
             context,
-            painter: Painter::default(),
+            raster: Raster::default(),
             size,
             zoom,
             for_customer,
@@ -63,7 +62,7 @@ impl Stage {
             true => ui::view::customer_view(checkout.model(), ui),
             false => checkout.show(ui),
         });
-        self.painter.take(&mut output.textures_delta);
+        self.raster.take(&mut output.textures_delta);
         output
     }
 
@@ -75,7 +74,12 @@ impl Stage {
         let scale = output.pixels_per_point;
         let primitives = self.context.tessellate(output.shapes, scale);
         let size = [self.size.x as usize, self.size.y as usize];
-        self.painter.paint(size, scale, &primitives)
+        self.raster.paint(size, scale, &primitives);
+        let pixels = self.raster.pixels().iter().map(|pixel| {
+            let [_, red, green, blue] = pixel.to_be_bytes();
+            egui::Color32::from_rgb(red, green, blue)
+        });
+        ColorImage::new(size, pixels.collect())
     }
 }
 

@@ -1,7 +1,7 @@
 //! `lanemesh bench ui`: how long a cashier waits for the window.
 //!
 //! From a key to the frame on the screen that shows its line: typed into the real window, rung up by a real lane and
-//! durable on its disk. Needs a display; under one without graphics (`xvfb-run`) the processor draws. Items are found
+//! durable on its disk. Needs a display, such as that of `xvfb-run`. Items are found
 //! in an index of their names, as the lane has it.
 
 use std::path::Path;

@@ -1,0 +1,182 @@
+//! One triangle, row by row. A pixel belongs to it if its middle does. Colours have their alpha multiplied in, and are
+//! mixed in gamma space, as egui expects.
+
+use std::array::from_fn;
+use std::ops::Range;
+
+use egui::epaint::Vertex;
+use egui::{ColorImage, Pos2, Rect};
+
+use crate::PixelArea;
+
+/// Red, green, blue and alpha, each up to 255.
+type Channels = [u32; 4];
+/// What varies across a triangle: its four channels, then its place in the texture.
+type Varying = [f32; 6];
+
+pub(crate) struct Triangle {
+    /// In pixels.
+    corners: [Vertex; 3],
+    /// Clipped, and never empty.
+    pub(crate) bounds: PixelArea,
+}
+
+impl PixelArea {
+    pub(crate) fn inside(rect: Rect) -> PixelArea {
+        PixelArea {
+            columns: middles(rect.left(), rect.right()),
+            rows: middles(rect.top(), rect.bottom()),
+        }
+    }
+
+    pub(crate) fn within(&self, other: &PixelArea) -> PixelArea {
+        PixelArea {
+            columns: common(&self.columns, &other.columns),
+            rows: common(&self.rows, &other.rows),
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.columns.is_empty() || self.rows.is_empty()
+    }
+}
+
+impl Triangle {
+    pub(crate) fn new(corners: [Vertex; 3], clip: &PixelArea) -> Option<Triangle> {
+        let [a, b, c] = corners.map(|corner| corner.pos);
+        let bounds = Rect::from_min_max(a.min(b).min(c), a.max(b).max(c));
+        let bounds = PixelArea::inside(bounds).within(clip);
+        (!bounds.is_empty()).then_some(Triangle { corners, bounds })
+    }
+
+    /// All that decides how it looks, but for its texture.
+    pub(crate) fn words(&self) -> impl Iterator<Item = u64> {
+        let point = |at: Pos2| (u64::from(at.x.to_bits()) << 32) | u64::from(at.y.to_bits());
+        let range = |of: &Range<usize>| ((of.start as u64) << 32) | of.end as u64;
+        let corners = self.corners.map(|corner| {
+            [
+                point(corner.pos),
+                point(corner.uv),
+                u32::from_le_bytes(corner.color.to_array()).into(),
+            ]
+        });
+        corners
+            .into_iter()
+            .flatten()
+            .chain([range(&self.bounds.columns), range(&self.bounds.rows)])
+    }
+
+    /// Paints its part in `area` onto rows of `width` pixels.
+    pub(crate) fn paint(
+        &self,
+        area: &PixelArea,
+        texture: &ColorImage,
+        pixels: &mut [u32],
+        width: usize,
+    ) {
+        let area = self.bounds.within(area);
+        if area.is_empty() {
+            return;
+        }
+        let mut corners = self.corners;
+        corners.sort_unstable_by(|one, other| one.pos.y.total_cmp(&other.pos.y));
+        let [top, middle, bottom] = corners.map(|corner| corner.pos);
+        let (near, far) = (middle - top, bottom - top);
+        let size = near.x * far.y - near.y * far.x;
+        if size == 0.0 {
+            return;
+        }
+        let [a, b, c] = corners.map(|corner| varying(&corner, texture));
+        let per_x: Varying = from_fn(|i| ((b[i] - a[i]) * far.y - (c[i] - a[i]) * near.y) / size);
+        let per_y: Varying = from_fn(|i| ((c[i] - a[i]) * near.x - (b[i] - a[i]) * far.x) / size);
+        let texel = corners
+            .iter()
+            .all(|corner| corner.uv == corners[0].uv)
+            .then(|| sample(texture, &a));
+        let flat = texel
+            .filter(|_| a == b && a == c)
+            .map(|texel| tinted(texel, &a));
+        for row in area.rows {
+            let y = row as f32 + 0.5;
+            let long = crossing(top, bottom, y);
+            let short = if y < middle.y {
+                crossing(top, middle, y)
+            } else {
+                crossing(middle, bottom, y)
+            };
+            let columns = common(&middles(long.min(short), long.max(short)), &area.columns);
+            let Some(span) = pixels[row * width..].get_mut(columns.clone()) else {
+                continue;
+            };
+            if let Some(opaque @ [.., 255]) = flat {
+                span.fill(over(opaque, 0));
+                continue;
+            }
+            for (pixel, column) in span.iter_mut().zip(columns) {
+                let (right, down) = (column as f32 + 0.5 - top.x, y - top.y);
+                let here = from_fn(|i| a[i] + per_x[i] * right + per_y[i] * down);
+                let texel = texel.unwrap_or_else(|| sample(texture, &here));
+                if texel != [0; 4] {
+                    *pixel = over(tinted(texel, &here), *pixel);
+                }
+            }
+        }
+    }
+}
+
+fn common(one: &Range<usize>, other: &Range<usize>) -> Range<usize> {
+    one.start.max(other.start)..one.end.min(other.end)
+}
+
+/// The pixels whose middle is from one place on and before another.
+fn middles(from: f32, to: f32) -> Range<usize> {
+    let first = |at: f32| {
+        let whole = at as u16;
+        usize::from(whole) + usize::from(f32::from(whole) + 0.5 < at)
+    };
+    first(from)..first(to)
+}
+
+/// Where an edge crosses a row: the same for both triangles that share it, to the last bit.
+fn crossing(above: Pos2, below: Pos2, y: f32) -> f32 {
+    above.x + (y - above.y) * (below.x - above.x) / (below.y - above.y)
+}
+
+fn varying(corner: &Vertex, texture: &ColorImage) -> Varying {
+    let [red, green, blue, alpha] = corner.color.to_array().map(f32::from);
+    let (x, y) = (
+        corner.uv.x * texture.width() as f32,
+        corner.uv.y * texture.height() as f32,
+    );
+    [red, green, blue, alpha, x - 0.5, y - 0.5]
+}
+
+/// A texture between its four nearest pixels, in sixteenths. Letters fall on whole ones.
+fn sample(texture: &ColorImage, &[.., x, y]: &Varying) -> Channels {
+    let [x, y] = [x, y].map(|at| (at * 16.0 + 0.5) as u32);
+    let texel = |right: u32, down: u32| {
+        let column = ((x / 16 + right) as usize).min(texture.width() - 1);
+        let row = ((y / 16 + down) as usize).min(texture.height() - 1);
+        texture[(column, row)].to_array().map(u32::from)
+    };
+    if (x % 16, y % 16) == (0, 0) {
+        return texel(0, 0);
+    }
+    let between = |one: Channels, other: Channels, part: u32| -> Channels {
+        from_fn(|i| one[i] * (16 - part) + other[i] * part)
+    };
+    let [above, below] = [0, 1].map(|down| between(texel(0, down), texel(1, down), x % 16));
+    between(above, below, y % 16).map(|sum| (sum + 128) / 256)
+}
+
+fn tinted(texel: Channels, tint: &Varying) -> Channels {
+    from_fn(|i| (texel[i] * u32::from((tint[i] + 0.5) as u8) + 127) / 255)
+}
+
+fn over([red, green, blue, alpha]: Channels, under: u32) -> u32 {
+    let channel = |value: u32, shift: u32| {
+        let through = (((under >> shift) & 255) * (255 - alpha) + 127) / 255;
+        (value + through).min(255) << shift
+    };
+    channel(red, 16) | channel(green, 8) | channel(blue, 0)
+}

@@ -1,0 +1,175 @@
+//! One window of the system with its egui context: events go in, and the pixels that changed go out.
+
+use std::num::NonZeroU32;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Instant;
+
+use egui::{Context, Ui, ViewportBuilder, ViewportId, ViewportInfo};
+use egui_system_font_provider::SystemFontProvider;
+use egui_winit::accesskit_winit;
+use egui_winit::winit::event::WindowEvent;
+use egui_winit::winit::event_loop::{ActiveEventLoop, EventLoopProxy};
+use egui_winit::winit::window::Window;
+use raster::{PixelArea, Raster};
+use softbuffer::{SoftBufferError, Surface};
+
+use crate::{WindowError, theme};
+
+/// What wakes the event loop from another thread.
+pub(crate) enum Wake {
+    Repaint,
+    ScreenReader(accesskit_winit::Event),
+}
+
+impl From<accesskit_winit::Event> for Wake {
+    fn from(event: accesskit_winit::Event) -> Wake {
+        Wake::ScreenReader(event)
+    }
+}
+
+pub(crate) struct Screen {
+    pub context: Context,
+    /// When the next frame is wanted.
+    pub due: Option<Instant>,
+    input: egui_winit::State,
+    info: ViewportInfo,
+    raster: Raster,
+    surface: Surface<Rc<Window>, Rc<Window>>,
+    /// The system has lost what the window showed.
+    is_exposed: bool,
+    pub window: Rc<Window>,
+}
+
+impl Screen {
+    pub fn open(
+        events: &ActiveEventLoop,
+        waker: &EventLoopProxy<Wake>,
+        viewport: ViewportBuilder,
+    ) -> Result<Screen, WindowError> {
+        let context = Context::default();
+        theme::install(&context);
+        // Whatever script a name is in: the machine's own fonts, read when one is needed.
+        context.add_font_provider(Arc::new(SystemFontProvider::new()));
+        // A screen reader must be attached before the window is first shown.
+        let window = egui_winit::create_window(&context, events, &viewport.with_visible(false));
+        let window = Rc::new(window.map_err(WindowError::failed)?);
+        let scale = Some(window.scale_factor() as f32);
+        let mut input =
+            egui_winit::State::new(context.clone(), ViewportId::ROOT, events, scale, None, None);
+        input.init_accesskit(events, &window, waker.clone());
+        let display = softbuffer::Context::new(window.clone()).map_err(WindowError::failed)?;
+        let surface = Surface::new(&display, window.clone()).map_err(WindowError::failed)?;
+        window.set_visible(true);
+        Ok(Screen {
+            context,
+            due: Some(Instant::now()),
+            input,
+            info: ViewportInfo::default(),
+            raster: Raster::default(),
+            surface,
+            is_exposed: true,
+            window,
+        })
+    }
+
+    pub fn take(&mut self, event: &WindowEvent) {
+        self.is_exposed |= matches!(event, WindowEvent::RedrawRequested);
+        if self.input.on_window_event(&self.window, event).repaint {
+            self.due = Some(Instant::now());
+        }
+    }
+
+    pub fn take_from_reader(&mut self, event: accesskit_winit::WindowEvent) {
+        use accesskit_winit::WindowEvent as Reader;
+        match event {
+            Reader::InitialTreeRequested => self.context.enable_accesskit(),
+            Reader::AccessibilityDeactivated => self.context.disable_accesskit(),
+            Reader::ActionRequested(request) => self.input.on_accesskit_action_request(request),
+        }
+    }
+
+    /// Adds to the input of the next frame.
+    pub fn type_in(&mut self, events: Vec<egui::Event>) {
+        if !events.is_empty() {
+            self.input.egui_input_mut().events.extend(events);
+            self.due = Some(Instant::now());
+        }
+    }
+
+    /// Runs one frame and shows it.
+    pub fn frame(&mut self, show: impl FnMut(&mut Ui)) -> Result<(), WindowError> {
+        let Screen {
+            context,
+            window,
+            info,
+            ..
+        } = self;
+        egui_winit::update_viewport_info(info, context, window, false);
+        let mut input = self.input.take_egui_input(window);
+        input.viewports.insert(ViewportId::ROOT, info.clone());
+        let size = window.inner_size();
+        let mut output = context.run_ui(input, show);
+        self.raster.take(&mut output.textures_delta);
+        self.input
+            .handle_platform_output(window, output.platform_output);
+        if let Some(root) = output.viewport_output.remove(&ViewportId::ROOT) {
+            self.due = Instant::now().checked_add(root.repaint_delay);
+            egui_winit::process_viewport_commands(
+                context,
+                info,
+                root.commands,
+                window,
+                &mut Vec::new(),
+            );
+        }
+        let Some((width, height)) = NonZeroU32::new(size.width).zip(NonZeroU32::new(size.height))
+        else {
+            return Ok(());
+        };
+        self.surface
+            .resize(width, height)
+            .map_err(WindowError::failed)?;
+        let size = [size.width as usize, size.height as usize];
+        let triangles = context.tessellate(output.shapes, output.pixels_per_point);
+        let damage = self.raster.paint(size, output.pixels_per_point, &triangles);
+        self.present(size[0], &damage).map_err(WindowError::failed)
+    }
+
+    fn present(&mut self, width: usize, damage: &[PixelArea]) -> Result<(), SoftBufferError> {
+        let is_exposed = std::mem::take(&mut self.is_exposed);
+        if damage.is_empty() && !is_exposed {
+            return Ok(());
+        }
+        let (mut buffer, pixels) = (self.surface.buffer_mut()?, self.raster.pixels());
+        // Only a buffer that holds the last frame can be patched.
+        if is_exposed || buffer.age() != 1 {
+            buffer.copy_from_slice(pixels);
+            return buffer.present();
+        }
+        let mut rects = Vec::new();
+        for PixelArea { columns, rows } in damage {
+            for row in rows.clone() {
+                let span = row * width + columns.start..row * width + columns.end;
+                buffer[span.clone()].copy_from_slice(&pixels[span]);
+            }
+            let [width, height] = [columns, rows]
+                .map(|side| NonZeroU32::new(side.len() as u32).unwrap_or(NonZeroU32::MIN));
+            let (x, y) = (columns.start as u32, rows.start as u32);
+            rects.push(softbuffer::Rect {
+                x,
+                y,
+                width,
+                height,
+            });
+        }
+        buffer.present_with_damage(&rects)
+    }
+
+    /// Whether the last frame can be seen. Waits until the display has taken it.
+    pub fn is_shown(&mut self) -> bool {
+        self.window.is_visible() != Some(false)
+            && !self.raster.pixels().is_empty()
+            && self.surface.buffer_mut().is_ok()
+    }
+}
