@@ -68,6 +68,9 @@ fn walk(value: &Value, digits_min: usize) -> bool {
 }
 
 fn holds(text: &str, digits_min: usize) -> bool {
+    if text.len() < DIGITS_MIN {
+        return false;
+    }
     let mut run = 0;
     let is_garbled = text.chars().any(|key| {
         run = azerty_digit(key).map_or(0, |_| run + 1);

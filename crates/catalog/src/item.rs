@@ -109,6 +109,7 @@ pub struct Item {
     pub id: ItemId,
     pub description: String,
     pub department: DepartmentId,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub brand: Option<String>,
     /// The unit that its price is for.
     pub sold_by: Unit,
@@ -117,15 +118,17 @@ pub struct Item {
     /// Earlier prices, newest first, so that an open cart keeps the price of its pinned book
     /// version. Filled by the ledger when a price changes; empty in what is imported. At most
     /// `Item::PRICES_KEPT`.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_prices: Vec<PriceSince>,
     /// The book version at which `price` took effect. Set by the ledger.
     #[serde(default)]
     pub price_since: BookVersion,
     pub tax: TaxId,
     /// Whole years a buyer must be, for age-restricted items.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age_min: Option<u8>,
     /// Bottle deposit per piece, charged with the line and never discounted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deposit: Option<Money>,
     /// Every code that finds this item, besides its id.
     pub codes: Vec<ItemCode>,

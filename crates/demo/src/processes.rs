@@ -127,7 +127,14 @@ impl Process {
 
     /// Resident memory in bytes, with that of its children.
     pub fn resident_bytes(&self) -> Option<u64> {
-        self.family().into_iter().map(resident_bytes_of).sum()
+        match self.family()[..] {
+            [only] => resident_bytes_of(only),
+            // They run one program, whose pages are in memory once.
+            ref all => all
+                .iter()
+                .map(|pid| bytes_in(&format!("/proc/{pid}/smaps_rollup"), "Pss:"))
+                .sum(),
+        }
     }
 
     /// Processor time used so far, with that of its children.
@@ -228,10 +235,12 @@ fn end_of(status: ExitStatus) -> ProcessExit {
 
 /// Resident memory of a process in bytes; `None` where the system does not say.
 pub fn resident_bytes_of(pid: u32) -> Option<u64> {
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-    let line = status
-        .lines()
-        .find_map(|line| line.strip_prefix("VmRSS:"))?;
+    bytes_in(&format!("/proc/{pid}/status"), "VmRSS:")
+}
+
+fn bytes_in(file: &str, name: &str) -> Option<u64> {
+    let status = std::fs::read_to_string(file).ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix(name))?;
     let kib: u64 = line.split_whitespace().next()?.parse().ok()?;
     Some(kib * 1024)
 }

@@ -13,6 +13,7 @@ use catalog::{
     Settings,
 };
 use flate2::read::MultiGzDecoder;
+use futures::stream::{FuturesOrdered, StreamExt};
 use lane::vet;
 use lane::{Lane, LaneError, ProposeFailure};
 use ledger::{Outcome, Proposal, StoreView};
@@ -75,6 +76,17 @@ pub struct ImportReport {
 }
 
 impl ImportReport {
+    fn count(&mut self, (rows, outcome): Changed) -> Result<(), ImportError> {
+        let imported = self.imported;
+        match outcome.map_err(|failure| ImportError::Failed { failure, imported })? {
+            Outcome::Refused { reason } => return Err(ImportError::Refused { reason, imported }),
+            Outcome::Changed { version } => self.version = self.version.max(version.0),
+            _ => {}
+        }
+        self.imported += rows;
+        Ok(())
+    }
+
     pub(crate) fn new(kind: &str) -> ImportReport {
         ImportReport {
             kind: kind.to_owned(),
@@ -160,14 +172,24 @@ async fn import_rows(
     let (reader, rows) = (lane.clone(), rows.with_taxes(taxes));
     let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));
     let mut done = ImportReport::default();
-    while let Some(records) = batches.recv().await {
-        let count = records
-            .iter()
-            .filter(|record| kind.is_some_and(|kind| kind.is(record)))
-            .count() as u64;
-        change(lane, source, records, &mut done).await?;
-        done.imported += count;
-        progress(done.imported);
+    // Each item stands in a file once, so the order of their batches does not matter.
+    let in_flight = if kind == Some(ImportKind::Items) {
+        2
+    } else {
+        1
+    };
+    let mut changes = FuturesOrdered::new();
+    loop {
+        tokio::select! {
+            Some(records) = batches.recv(), if changes.len() < in_flight => {
+                changes.push_back(change(lane, source, kind, records));
+            }
+            Some(changed) = changes.next() => {
+                done.count(changed)?;
+                progress(done.imported);
+            }
+            else => break,
+        }
     }
     let read = reading.await.map_err(std::io::Error::other)??;
     Ok(ImportReport {
@@ -246,35 +268,26 @@ fn next_records(
     records
 }
 
+/// How many rows were proposed, and what the store said.
+type Changed = (u64, Result<Outcome, ProposeFailure>);
+
 async fn change(
     lane: &Lane,
     source: &ImportSource,
+    kind: Option<ImportKind>,
     records: Vec<Record>,
-    report: &mut ImportReport,
-) -> Result<(), ImportError> {
-    if source.dry_run {
-        return Ok(());
-    }
-    let command = Proposal::Reference {
-        author: source.author.clone(),
-        records,
-    };
-    match lane.propose(&command).await {
-        Ok(Outcome::Changed { version }) => {
-            report.version = version.0;
-            Ok(())
-        }
-        Ok(other) => Err(ImportError::Refused {
-            reason: match other {
-                Outcome::Refused { reason } => reason,
-                other => format!("The store answered with {other:?}."),
-            },
-            imported: report.imported,
-        }),
-        Err(failure) => Err(ImportError::Failed {
-            failure,
-            imported: report.imported,
-        }),
+) -> Changed {
+    let is_row = |record: &&Record| kind.is_none_or(|kind| kind.is(record));
+    let (rows, author) = (
+        records.iter().filter(is_row).count() as u64,
+        source.author.clone(),
+    );
+    match source.dry_run {
+        true => (rows, Ok(Outcome::Done)),
+        false => (
+            rows,
+            lane.propose(&Proposal::Reference { author, records }).await,
+        ),
     }
 }
 
@@ -299,8 +312,7 @@ async fn import_promotions(
             .warnings
             .extend(crate::unknown_names::in_promotions(lane, &text).await?);
         let records = vec![Record::Promotions(text)];
-        change(lane, source, records, &mut report).await?;
-        report.imported = 1;
+        report.count(change(lane, source, None, records).await)?;
     }
     Ok(report)
 }
@@ -347,8 +359,7 @@ async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportRep
         ..ImportReport::new("settings")
     };
     let records = vec![Record::Settings(settings)];
-    change(lane, source, records, &mut report).await?;
-    report.imported = 1;
+    report.count(change(lane, source, None, records).await)?;
     Ok(report)
 }
 

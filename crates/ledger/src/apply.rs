@@ -490,8 +490,7 @@ impl Rules<'_, '_> {
                 self.free_code(code, &old.id)?;
             }
         }
-        let own_number = ItemCode::Internal(new.id.0.clone());
-        for code in new.codes.iter().chain([&own_number]) {
+        for code in &new.codes {
             self.claim_code(code, &new.id)?;
         }
         self.put(Table::Item, key, &item)?;

@@ -30,6 +30,8 @@ pub(crate) const HQ_CURSOR: &[u8] = b"hq-cursor";
 pub(crate) const PUBLISHED: &[u8] = b"published";
 pub(crate) const SETTINGS: &[u8] = b"settings";
 
+const ROW_BYTES_USUAL: usize = 256;
+
 /// Reads a row's value.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError> {
     cbor4ii::serde::from_slice(bytes).map_err(|error| TableError {
@@ -40,7 +42,8 @@ pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError>
 
 /// Writes a row's value.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    cbor4ii::serde::to_vec(Vec::new(), value).expect("plain data always encodes")
+    cbor4ii::serde::to_vec(Vec::with_capacity(ROW_BYTES_USUAL), value)
+        .expect("plain data always encodes")
 }
 
 pub(crate) fn row<T: DeserializeOwned>(
@@ -438,6 +441,12 @@ impl Reference for StoreView<'_> {
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        // An item's own number always finds it.
+        if let ItemCode::Internal(number) = code
+            && let Some(item) = self.look_up(Table::Item, number.as_bytes())
+        {
+            return Some(item);
+        }
         let id: ItemId = self.look_up(Table::Code, code.key().as_bytes())?;
         self.item(&id)
     }

@@ -318,7 +318,11 @@ impl Tables for Hashed<'_> {
             }
         }
         self.inner.set(table, key, value)?;
-        self.keep(table, key, value);
+        match table {
+            // They come by the hundred, each once.
+            Table::Item | Table::Code => drop(self.kept.get_mut().remove(&(table, key.to_vec()))),
+            _ => self.keep(table, key, value),
+        }
         Ok(())
     }
 

@@ -344,6 +344,8 @@ impl Database {
         let connection = self.connect()?;
         connection
             .pragma_update(None, "query_only", true)
+            // A reader loses its cache with every write, and the system has the pages, too.
+            .and_then(|()| connection.pragma_update(None, "cache_size", -2048))
             .map_err(|error| self.error("open", &error))?;
         Ok(connection)
     }

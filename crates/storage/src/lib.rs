@@ -11,6 +11,7 @@
 mod database;
 mod error;
 mod file_disk;
+mod gaps;
 mod journal;
 mod offline;
 mod raft_log;

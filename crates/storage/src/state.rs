@@ -16,6 +16,7 @@ use providers::SharedDisk;
 use rusqlite::{Connection, params};
 
 use crate::database::{self, Database, DatabaseKind, Durability, Limits, run_cached};
+use crate::gaps::Gaps;
 use crate::journal::lock;
 use crate::sums::{self, sum_of};
 use crate::{RowKey, SetAside, SnapshotFile, StorageError};
@@ -191,12 +192,19 @@ fn of_table(action: &'static str) -> impl FnOnce(StorageError) -> TableError {
 impl Tables for StateTransaction<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         self.attempt("read", |connection| {
-            get(connection, Vouch::BothSides, table as u8, key)
+            get_past(
+                &mut self.view.gaps.borrow_mut(),
+                connection,
+                Vouch::BothSides,
+                table as u8,
+                key,
+            )
         })
         .map_err(of_table("read"))
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+        self.view.gaps.get_mut().fill(table as u8, key);
         self.attempt("write", |connection| {
             put(connection, table as u8, key, value)
         })
@@ -238,6 +246,7 @@ pub(crate) struct View<'a> {
     pub connection: &'a Connection,
     /// The first failure. Whoever looks at the view may overlook it.
     failed: RefCell<Option<StorageError>>,
+    gaps: RefCell<Gaps>,
 }
 
 impl<'a> View<'a> {
@@ -246,6 +255,7 @@ impl<'a> View<'a> {
             database,
             connection,
             failed: RefCell::new(None),
+            gaps: RefCell::default(),
         }
     }
 
@@ -273,8 +283,14 @@ impl<'a> View<'a> {
 /// For whoever looks, cashiers above all, who wait for no second search: see [`crate::sums`].
 impl Tables for View<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        get(self.connection, Vouch::Behind, table as u8, key)
-            .map_err(|error| self.read_error(&error))
+        get_past(
+            &mut self.gaps.borrow_mut(),
+            self.connection,
+            Vouch::Behind,
+            table as u8,
+            key,
+        )
+        .map_err(|error| self.read_error(&error))
     }
 
     fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
@@ -358,16 +374,35 @@ pub(crate) fn get(
     table: u8,
     key: &[u8],
 ) -> rusqlite::Result<Option<Vec<u8>>> {
-    let mut found = None;
+    get_past(&mut Gaps::default(), connection, vouch, table, key)
+}
+
+/// The same without a search where the key is known to have no row.
+fn get_past(
+    gaps: &mut Gaps,
+    connection: &Connection,
+    vouch: Vouch,
+    table: u8,
+    key: &[u8],
+) -> rusqlite::Result<Option<Vec<u8>>> {
+    if gaps.hold(table, key) {
+        return Ok(None);
+    }
+    let (mut found, mut next) = (None, None);
     let visit = |in_table: u8, at: &[u8], value: &[u8]| {
         if (in_table, at) == (table, key) {
             found = Some(value.to_vec());
+        } else if in_table == table {
+            next = Some(at.to_vec());
         }
         Ok::<_, rusqlite::Error>(ControlFlow::Break(()))
     };
     walk(connection, Begin::At(table, key), visit)?;
-    if found.is_none() && vouch == Vouch::BothSides {
-        check_before(connection, table, key)?;
+    if found.is_none() {
+        if vouch == Vouch::BothSides {
+            check_before(connection, table, key)?;
+        }
+        gaps.note(table, key, next);
     }
     Ok(found)
 }

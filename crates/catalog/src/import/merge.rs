@@ -116,7 +116,10 @@ impl Merger {
         }
         let old = store.and_then(|store| held(&patch, store));
         let before = old.as_ref().map(fields);
-        let stated: Vec<_> = patch.cells.keys().cloned().collect();
+        let stated: Vec<_> = before
+            .iter()
+            .flat_map(|_| patch.cells.keys().cloned())
+            .collect();
         let is_stated = |field: &str| stated.iter().any(|name| name == field);
         for (field, text) in before.iter().flatten() {
             let is_replaced = match *field {

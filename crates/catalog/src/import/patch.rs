@@ -47,7 +47,9 @@ pub struct RowPatch {
 impl RowPatch {
     /// Empty where the row has no such field.
     pub(super) fn get(&self, field: &str) -> &str {
-        self.cells.get(field).map_or("", String::as_str)
+        // A row has few fields, and most names differ in length: faster than a search by order.
+        let cell = self.cells.iter().find(|(name, _)| *name == field);
+        cell.map_or("", |(_, text)| text)
     }
 
     pub(super) fn has(&self, field: &str) -> bool {
