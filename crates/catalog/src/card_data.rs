@@ -50,7 +50,7 @@ pub fn code_holds_card_data(text: &str) -> bool {
 pub fn any_card_data(value: &impl Serialize) -> bool {
     // Nearly every value is cleared by this cheap look. An escape ends in digits, which would hide a number.
     let json = serde_json::to_string(value).unwrap_or_default();
-    let is_suspect = holds_card_data(&json) || json.contains('\\');
+    let is_suspect = holds_digits(&json, DIGITS_MIN) || is_garbled(&json) || json.contains('\\');
     is_suspect && serde_json::from_str(&json).is_ok_and(|value| walk(&value, DIGITS_MIN))
 }
 
@@ -71,13 +71,16 @@ fn holds(text: &str, digits_min: usize) -> bool {
     if text.len() < DIGITS_MIN {
         return false;
     }
-    let mut run = 0;
-    let is_garbled = text.chars().any(|key| {
-        run = azerty_digit(key).map_or(0, |_| run + 1);
-        run >= digits_min
-    });
     let meant = || String::from_iter(text.chars().map(|key| azerty_digit(key).unwrap_or(key)));
-    holds_digits(text, digits_min) || (is_garbled && holds_digits(&meant(), digits_min))
+    holds_digits(text, digits_min) || (is_garbled(text) && holds_digits(&meant(), digits_min))
+}
+
+fn is_garbled(text: &str) -> bool {
+    let mut length = 0;
+    text.chars().any(|key| {
+        length = azerty_digit(key).map_or(0, |_| length + 1);
+        length >= DIGITS_MIN
+    })
 }
 
 /// The digit that a card reader means when it types for a US keyboard on a French one.

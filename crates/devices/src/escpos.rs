@@ -101,7 +101,10 @@ pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
     out.extend(CODE_TABLE_1252);
     for block in document.blocks() {
         match block {
-            Block::Barcode(text) => barcode(&mut out, text, roll),
+            Block::Barcode(text) => {
+                let has_it = |block: &Block| matches!(block, Block::Qr(qr) if qr.contains(text));
+                barcode(&mut out, text, roll, document.blocks().iter().any(has_it));
+            }
             Block::Qr(text) => {
                 if let Some(qr) = Qr::of(text) {
                     centred(&mut out, &qr.picture());
@@ -178,7 +181,7 @@ fn justification(align: Align) -> [u8; 3] {
 }
 
 /// A Code 128; a QR code and its text where the bars are too wide for the paper.
-fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll) {
+fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
     let sound = code.bytes().all(|b| matches!(b, 0x20..=0x7A));
     // A start, a check and a stop sign besides; each has 11 modules of 2 dots, the stop sign 2 modules more.
     let dots = 2 * (11 * (code.len() + 3) + 2);
@@ -188,7 +191,7 @@ fn barcode(out: &mut Vec<u8>, code: &str, roll: Roll) {
         .ok()
         .filter(|_| sound && dots <= room)
     else {
-        if let Some(qr) = Qr::of(code) {
+        if let Some(qr) = Qr::of(code).filter(|_| !has_qr) {
             centred(out, &qr.picture());
         }
         let row = TextRow {
@@ -254,7 +257,7 @@ mod tests {
     fn a_barcode_is_printed_only_where_it_can_be_read() {
         let check = |text: &str, roll: Roll, expected: bool| {
             let mut out = Vec::new();
-            barcode(&mut out, text, roll);
+            barcode(&mut out, text, roll, false);
             let printed = out.windows(3).any(|w| w == [GS, b'k', 73]);
             assert_eq!(printed, expected, "{text}");
         };

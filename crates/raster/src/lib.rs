@@ -150,7 +150,7 @@ fn triangles<'a>(
         .iter()
         .filter_map(move |part| match &part.primitive {
             Primitive::Mesh(mesh) => Some((mesh, textures.get(&mesh.texture_id)?, part.clip_rect)),
-            Primitive::Callback(_) => None,
+            Primitive::Callback(_) | Primitive::Clear(_) => None,
         });
     meshes.flat_map(move |(mesh, texture, clip)| {
         let whole = PixelArea {

@@ -44,7 +44,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: Pad) {
     }
     let places: Vec<Rect> = grid(side, 1, 4).collect();
     let erase = c.say("do-erase");
-    if c.button(places[0], &Button::new(erase).icon(Icon::Delete)) {
+    if c.icon_button(places[0], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
     }
     let enter = c.say("do-submit");

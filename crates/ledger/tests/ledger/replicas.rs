@@ -91,7 +91,7 @@ fn this_history_gives_this_state() {
     for command in history() {
         shop.apply(&command);
     }
-    expect!["9d13dc98dae11c000260e13c5cd98951872d0134e2ef71c4b0c15c9a2558244d"]
+    expect!["250b66839dc4848b82e3c678ea1cf01825342dee2bf213ac7bd29618651cc0ad"]
         .assert_eq(&stored_hash(&shop.tables).unwrap().to_string());
 }
 

@@ -149,6 +149,12 @@
     <SequenceNumber>10</SequenceNumber>
    </LineItem>
    <LineItem>
+    <Tender TenderType="FoodStamps" TypeCode="Sale">
+     <Amount Currency="USD">5.00</Amount>
+    </Tender>
+    <SequenceNumber>11</SequenceNumber>
+   </LineItem>
+   <LineItem>
     <Tender TenderType="CreditDebit" TypeCode="Sale">
      <Amount Currency="USD">2.00</Amount>
      <Authorization>
@@ -157,7 +163,7 @@
      </Authorization>
      <Tip Currency="USD">0.30</Tip>
     </Tender>
-    <SequenceNumber>11</SequenceNumber>
+    <SequenceNumber>12</SequenceNumber>
    </LineItem>
    <Total TotalType="TransactionGrossAmount" CurrencyCode="USD">1.98</Total>
    <Total TotalType="DiscountAmount" CurrencyCode="USD">0.00</Total>
@@ -178,7 +184,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>52</SequenceNumber>
+  <SequenceNumber>53</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -280,7 +286,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>53</SequenceNumber>
+  <SequenceNumber>54</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -643,6 +649,12 @@
     <SequenceNumber>18</SequenceNumber>
    </LineItem>
    <LineItem>
+    <Tender TenderType="FoodStamps" TypeCode="Sale">
+     <Amount Currency="USD">5.00</Amount>
+    </Tender>
+    <SequenceNumber>19</SequenceNumber>
+   </LineItem>
+   <LineItem>
     <Tender TenderType="CreditDebit" TypeCode="Sale">
      <Amount Currency="USD">2.00</Amount>
      <Authorization>
@@ -651,13 +663,13 @@
      </Authorization>
      <Tip Currency="USD">0.30</Tip>
     </Tender>
-    <SequenceNumber>19</SequenceNumber>
+    <SequenceNumber>20</SequenceNumber>
    </LineItem>
    <LineItem>
     <TenderChange TenderType="Cash">
      <Amount Currency="USD">1.00</Amount>
     </TenderChange>
-    <SequenceNumber>20</SequenceNumber>
+    <SequenceNumber>21</SequenceNumber>
    </LineItem>
    <Total TotalType="TransactionGrossAmount" CurrencyCode="USD">1.98</Total>
    <Total TotalType="DiscountAmount" CurrencyCode="USD">0.00</Total>
@@ -682,7 +694,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>65</SequenceNumber>
+  <SequenceNumber>66</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -699,7 +711,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>67</SequenceNumber>
+  <SequenceNumber>68</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -712,7 +724,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>68</SequenceNumber>
+  <SequenceNumber>69</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -729,7 +741,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>69</SequenceNumber>
+  <SequenceNumber>70</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -771,7 +783,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>73</SequenceNumber>
+  <SequenceNumber>74</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -789,7 +801,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>74</SequenceNumber>
+  <SequenceNumber>75</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -805,7 +817,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>75</SequenceNumber>
+  <SequenceNumber>76</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -821,7 +833,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>90</SequenceNumber>
+  <SequenceNumber>92</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -837,7 +849,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>91</SequenceNumber>
+  <SequenceNumber>93</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -853,7 +865,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>94</SequenceNumber>
+  <SequenceNumber>96</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -890,7 +902,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>95</SequenceNumber>
+  <SequenceNumber>97</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
