@@ -458,6 +458,8 @@ pub struct SlipFound {
     pub customer: Option<CustomerId>,
     pub customer_name: Option<String>,
     pub lines: usize,
+    /// The name of its first goods, to know it by.
+    pub first: Option<String>,
     pub opened_at: LocalTime,
 }
 
@@ -473,6 +475,10 @@ impl SlipFound {
             customer: customer.map(|(id, _, _)| id.clone()),
             customer_name: customer.map(|(_, name, _)| name.clone()),
             lines: cart.live_lines().count(),
+            first: cart
+                .live_lines()
+                .next()
+                .map(|line| line.description.clone()),
             opened_at: cart.opened_at,
         }
     }

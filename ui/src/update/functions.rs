@@ -88,6 +88,7 @@ fn window(model: &mut Model, action: Action) {
         Action::Lock => {
             close_panels(model);
             model.signing_in = None;
+            model.notice = None;
             model.locked = true;
         }
         Action::CustomerDisplay => model.look.customer_display = !model.look.customer_display,

@@ -231,7 +231,12 @@ fn slip(model: &Model, found: SlipFound) -> ListRow {
         None => None,
     };
     let time = found.opened_at.hour_minute();
-    let parts = [kind, Some(lines.as_str()), Some(time.as_str())];
+    let parts = [
+        kind,
+        Some(lines.as_str()),
+        Some(time.as_str()),
+        found.first.as_deref(),
+    ];
     let parts: Vec<&str> = parts.into_iter().flatten().collect();
     ListRow {
         title: found.customer_name.unwrap_or_else(|| found.slip.clone()),

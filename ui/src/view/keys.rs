@@ -56,8 +56,10 @@ pub fn hint(c: &Canvas<'_>) -> String {
         let id = match question.lack {
             Lack::Age { .. } => "ask-born",
             Lack::Price => "ask-price",
-            Lack::Weight(unit) if !unit.is_weight() => "ask-quantity",
-            Lack::Weight(_) => "ask-weight",
+            Lack::Weight(unit) if !unit.is_weight() => {
+                return format!("{} ({})", c.say("ask-quantity"), unit.symbol());
+            }
+            Lack::Weight(unit) => return c.fill_in("ask-weight", &[("unit", unit.symbol())]),
             Lack::Serial => "ask-serial",
             Lack::GiftCard => "ask-gift-card",
             Lack::Lot => "ask-lot",

@@ -524,8 +524,13 @@ fn where_money_goes(c: &mut Canvas<'_>, rect: Rect, of: &Returning) {
         .refunds
         .iter()
         .filter(|way| way.left > Money::zero(way.left.currency()));
+    // What each tender paid would be taken for the refund, unless there are several to choose from.
+    let has_several = ways.clone().count() > 1;
     let ways: Vec<String> = ways
-        .map(|way| format!("{} {}", tender_word(c, &way.back_as), c.total(way.left)))
+        .map(|way| match has_several {
+            true => format!("{} ≤ {}", tender_word(c, &way.back_as), c.total(way.left)),
+            false => tender_word(c, &way.back_as).to_owned(),
+        })
         .collect();
     let words = c.fill_in("money-goes", &[("ways", &ways.join(", "))]);
     c.left(rect, &words, theme::text(theme::SIZE_SMALL), c.look.money);

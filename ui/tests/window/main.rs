@@ -183,7 +183,7 @@ fn a_sale_by_touch_alone() {
         .touch("Croissant")
         .touch("Produce")
         .touch("Bananas");
-    desk.shows(&["Weight; Enter asks the scale"]);
+    desk.shows(&["Weight in kg; Enter asks the scale"]);
     desk.touch("1").touch(".").touch("5").touch("Enter");
     desk.shows(&["Croissant", "1.500 kg at 1.99 /kg", "$4.08"]);
     desk.touch("Remove")
@@ -231,7 +231,7 @@ fn goods_come_back_with_a_scan_and_two_touches() {
         .press(egui::Key::F12)
         .press(egui::Key::F12);
     desk.keys("1-000001").press(egui::Key::F8);
-    desk.shows(&["Money goes back to: Cash $3.96"]);
+    desk.shows(&["Money goes back to: Cash"]);
     desk.touch("Milk 1 l").touch("Changed their mind");
     let inside = desk.handle.0.borrow();
     assert!(inside.asked_for.contains(&"return"));

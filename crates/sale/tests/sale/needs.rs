@@ -98,7 +98,7 @@ fn what_is_needed_is_fetched_or_the_command_refused() {
     check("scan 4011", "0.455 kg", "bananas is sold by weight");
     let unknown = format!("Receipt {OTHERS} is from another store.");
     let scanned = format!("That is receipt {OTHERS}.");
-    check(&format!("scan {OTHERS}"), &scanned, &unknown);
+    check("scan 3R1K7QG00000000", &scanned, &unknown);
     check(&format!("return {OTHERS} 3"), "book", &unknown);
     // This store's own goods are taken back in any case.
     check(

@@ -31,7 +31,7 @@ fn refused(lane: &mut Lane, command: &str) -> String {
 #[test]
 fn goods_of_another_store_are_paid_back_once_head_office_keeps_them() {
     let mut lane = told(Some(1_000));
-    let said = refused(&mut lane, &format!("scan {OTHERS}"));
+    let said = refused(&mut lane, "scan 3R1K7QG00000000");
     assert_eq!(said, format!("That is receipt {OTHERS}."));
     lane.all(&format!("return {OTHERS} 3 / cash"));
     let receipt = lane.register.last_receipt.as_ref().unwrap();

@@ -8,6 +8,18 @@ use crate::import::text::plain_number;
 use crate::import::words::slug;
 use crate::{ImportProblem, Item, TaxCategory, TaxId};
 
+const NONE: [&str; 10] = [
+    "",
+    "none",
+    "no",
+    "n",
+    "false",
+    "no-tax",
+    "non-taxable",
+    "exempt",
+    "zero",
+    "0",
+];
 const STANDARD: &str = "standard";
 
 impl Merger {
@@ -43,11 +55,7 @@ impl Merger {
             });
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
-            (
-                _,
-                "" | "none" | "no" | "n" | "false" | "no-tax" | "non-taxable" | "exempt" | "zero"
-                | "0",
-            ) => NO_TAX.to_owned(),
+            (_, name) if NONE.contains(&name) => NO_TAX.to_owned(),
             (_, "yes" | "y" | "true" | "default-tax" | "taxable") => kept
                 .clone()
                 .or_else(|| self.usual_tax.clone())
