@@ -68,7 +68,7 @@ fn a_quote_of_one_lane_is_listed_and_sold_at_another() {
             until: Some(BusinessDay(text("2099-12-24"))),
         };
         let done = first.done(keep).await;
-        let Some(Event::Suspended { slip, .. }) = done.events.first() else {
+        let Some(Event::Suspended { slip, open, .. }) = done.events.first() else {
             panic!("{done:?}");
         };
         let path = format!("/v1/slips/{slip}?format=text");
@@ -82,7 +82,7 @@ fn a_quote_of_one_lane_is_listed_and_sold_at_another() {
         let rows = listed(second).await;
         assert_eq!(rows.as_array().map(Vec::len), Some(1), "{rows}");
         assert_eq!(rows[0]["slip"], slip.as_str());
-        second.done(scan(slip)).await;
+        second.done(scan(&open.slip_barcode(slip))).await;
         assert_eq!(listed(second).await, serde_json::json!([]));
         second.pay().await;
     });

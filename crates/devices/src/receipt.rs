@@ -346,7 +346,11 @@ impl Paper {
             }
             // Each authority has a rate of its own.
             if tax.parts.is_empty() {
-                label = format!("{label} {}", words.rate(tax.rate));
+                // A tax may be named after its rate.
+                let rate = words.rate(tax.rate);
+                if tax.name.replace(' ', "") != rate.replace(' ', "") {
+                    label = format!("{label} {rate}");
+                }
                 if tax.exempt {
                     label = format!("{label} {}", words.say(paper::EXEMPT));
                 }

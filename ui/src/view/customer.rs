@@ -185,7 +185,15 @@ fn goods_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, s
     let words = rect
         .with_min_x(picture.right() + theme::SPACE_M)
         .with_max_x(rect.right() - 130.0);
-    c.left(words, name, theme::strong(size), c.look.ink);
+    let rows = if rect.height() >= 2.4 * size { 2 } else { 1 };
+    c.paragraph(
+        words,
+        Align2::LEFT_CENTER,
+        name,
+        theme::strong(size),
+        c.look.ink,
+        rows,
+    );
     if let Some(cost) = cost {
         let cost = c.amount(cost);
         c.label(
