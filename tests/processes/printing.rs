@@ -57,7 +57,10 @@ fn a_receipt_comes_out_once_and_the_drawer_opens() {
         until("the drawer", || simulator.pulses() == 1).await;
         let id = last_receipt(lane).await;
         let papers = simulator.papers();
-        assert!(papers[0].contains(&format!("|{id}-")), "{papers:?}");
+        assert!(
+            papers[0].contains(&id) && papers[0].contains("|1R1"),
+            "{papers:?}"
+        );
         assert!(!papers[0].contains("REPRINT"), "{papers:?}");
 
         let suspended = Command::Suspend;
@@ -205,15 +208,15 @@ fn papers_have_the_stores_logo_and_go_with_their_receipt() {
             .await
             .expect("a page");
         assert!(page.contains("data:image/png;base64,"), "{page}");
-        let link = format!("<a href=\"https://example.com/{id}-");
-        assert!(page.contains(&link), "{page}");
+        let link = "<a href=\"https://example.com/1R1";
+        assert!(page.contains(link), "{page}");
 
         let gift = run(&["printer", text(&lane.folder), "--gift-receipt", &id]);
         assert!(gift.status.success(), "{gift:?}");
         until("a gift receipt", || simulator.papers().len() == 2).await;
         let paper = simulator.papers().remove(1);
         assert!(paper.contains("GIFT RECEIPT"), "{paper}");
-        assert!(paper.contains(&format!("|G{id}-")), "{paper}");
+        assert!(paper.contains("|1G1"), "{paper}");
         // Cash paid it, and it gave nothing back.
         let (code, said) = run_json(&["printer", text(&lane.folder), "--card-slip", &id]);
         let told = said["error"].as_str().unwrap_or_default();
@@ -286,8 +289,8 @@ fn what_waits_for_paper_comes_out_at_another_lane() {
         assert_eq!(said["sent"]["lane_number"].as_u64(), Some(2), "{said}");
         until("both receipts", || second.papers().len() == 2).await;
         let papers = second.papers().concat();
-        for id in ["1-000001", "1-000002"] {
-            assert_eq!(papers.matches(&format!("|{id}-")).count(), 1, "{papers}");
+        for barcode in ["|1R1", "|1R2"] {
+            assert_eq!(papers.matches(barcode).count(), 1, "{papers}");
         }
         assert!(!papers.contains("REPRINT"), "{papers}");
 
@@ -295,7 +298,7 @@ fn what_waits_for_paper_comes_out_at_another_lane() {
         first.set_rows_left(None);
         store.lanes[0].sell(&item).await;
         until("the third receipt", || first.papers().len() == 1).await;
-        assert!(first.papers()[0].contains("|1-000003-"));
+        assert!(first.papers()[0].contains("|1R3"));
         let (code, said) = run_json(&elsewhere);
         let why = said["error"].as_str().unwrap_or_default();
         assert!(code == 1 && why.contains("No paper is waiting"), "{said}");
