@@ -58,7 +58,7 @@ fn a_receipt_comes_out_once_and_the_drawer_opens() {
         let id = last_receipt(lane).await;
         let papers = simulator.papers();
         assert!(
-            papers[0].contains(&id) && papers[0].contains("|1R1"),
+            papers[0].contains(&id) && papers[0].contains("|1R2"),
             "{papers:?}"
         );
         assert!(!papers[0].contains("REPRINT"), "{papers:?}");
