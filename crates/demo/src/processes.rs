@@ -245,7 +245,8 @@ fn bytes_in(file: &str, name: &str) -> Option<u64> {
     Some(kib * 1024)
 }
 
-fn cpu_time_of(pid: u32) -> Option<Duration> {
+/// Processor time that a process has used so far.
+pub fn cpu_time_of(pid: u32) -> Option<Duration> {
     /// Clock ticks a second as Linux reports them to user space.
     const TICKS: u64 = 100;
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;

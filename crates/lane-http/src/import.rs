@@ -123,12 +123,14 @@ pub async fn import(
     source: ImportSource,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    match source.kind.as_deref() {
+    let report = match source.kind.as_deref() {
         Some("promotions") => import_promotions(lane, &source).await,
         Some("settings") => import_settings(lane, &source).await,
         Some(name) => import_rows(lane, &source, Some(rows_called(name)?), progress).await,
         None => import_rows(lane, &source, None, progress).await,
-    }
+    }?;
+    lane.book_shown(report.version).await;
+    Ok(report)
 }
 
 /// Fails at its limit, where `Take` would end in the middle of a row.
@@ -286,7 +288,7 @@ async fn change(
         true => (rows, Ok(Outcome::Done)),
         false => (
             rows,
-            lane.propose(&Proposal::Reference { author, records }).await,
+            lane.commit(&Proposal::Reference { author, records }).await,
         ),
     }
 }

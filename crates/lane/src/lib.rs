@@ -322,6 +322,22 @@ impl Lane {
     /// Journals a change and has the store agree on it. Who has the answer finds the change at this lane, unless it is
     /// further behind than [`SHOWN_LIMIT`].
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
+        let outcome = self.commit(command).await?;
+        if let Outcome::Changed { version } = &outcome {
+            self.book_shown(version.0).await;
+        }
+        Ok(outcome)
+    }
+
+    /// Waits until this lane shows a book version, for [`SHOWN_LIMIT`] at most.
+    pub async fn book_shown(&self, version: u64) {
+        let mut view = self.view();
+        let there = view.wait_for(|view| view.status.book_version >= version);
+        drop(timeout(self.shared.providers.clock.as_ref(), SHOWN_LIMIT, there).await);
+    }
+
+    /// [`Lane::propose`] without that wait, for one change of many.
+    pub async fn commit(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
         let journalled = match self.clear(command).await {
             Ok(journalled) => journalled,
             Err(reason) => return Ok(Outcome::Refused { reason }),
@@ -343,14 +359,7 @@ impl Lane {
                 tracing::warn!(error, "a failed change was not journalled as such");
             }
         }
-        let outcome = outcome?;
-        if let Outcome::Changed { version } = &outcome {
-            let mut view = self.view();
-            let there = view.wait_for(|view| view.status.book_version >= version.0);
-            let clock = self.shared.providers.clock.as_ref();
-            drop(providers::timeout(clock, SHOWN_LIMIT, there).await);
-        }
-        Ok(outcome)
+        outcome
     }
 
     /// Opens an invitation for one lane.

@@ -1,8 +1,11 @@
 //! The names and codes of all items, in which words are found while somebody types them.
 //!
-//! Each item is a row of text and a signature: one bit for each run of one to three bytes in that text. Signatures
-//! are stored bit by bit across thousands of rows, so a few ANDs rule out nearly all rows that lack a word, and only
-//! the rest are read. Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
+//! Each item is a row of text, and only rows that may match are read. Words with letters are few, so each has a list
+//! of its rows. Numbers and codes are nearly all different, so rows have a signature instead: one bit for each run of
+//! one to three bytes. Signatures are stored bit by bit across thousands of rows, and a few ANDs rule out most of them.
+//! Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
+
+use std::collections::BTreeMap;
 
 use catalog::{BookVersion, Item, ItemId};
 
@@ -13,13 +16,18 @@ const MISTYPED_CHARS_MIN: usize = 4;
 /// Fewer characters are no part of a code that anybody looks for.
 const CODE_CHARS_MIN: usize = 3;
 
-/// One bit for each row of a page.
-type RowSet = [u64; PAGE_ROWS / 64];
+const PAGE_GROUPS: usize = PAGE_ROWS / 64;
+
+/// One bit for each row, in groups of 64.
+type RowSet = Vec<u64>;
 
 pub struct ItemIndex {
     /// The items are of this version.
     pub version: BookVersion,
     pages: Vec<Page>,
+    name_words: Vocabulary,
+    first_words: Vocabulary,
+    departments: Vocabulary,
 }
 
 struct Page {
@@ -28,11 +36,12 @@ struct Page {
     /// Where each row begins, and where the last one ends.
     bounds: Vec<usize>,
     /// The rows that have each bit of a signature.
-    slices: Vec<RowSet>,
+    slices: Vec<[u64; PAGE_GROUPS]>,
 }
 
-/// The signature bits of each way in which a word may be spelled.
-type Spellings = Vec<Vec<usize>>;
+/// The rows of each word: the groups that have any, with their bits.
+#[derive(Default)]
+struct Vocabulary(BTreeMap<String, Vec<(usize, u64)>>);
 
 /// What a row says.
 struct Row<'a> {
@@ -44,31 +53,47 @@ struct Row<'a> {
 
 impl ItemIndex {
     pub fn new(version: BookVersion) -> ItemIndex {
-        let pages = Vec::new();
-        ItemIndex { version, pages }
+        ItemIndex {
+            version,
+            pages: Vec::new(),
+            name_words: Vocabulary::default(),
+            first_words: Vocabulary::default(),
+            departments: Vocabulary::default(),
+        }
     }
 
     pub fn push(&mut self, item: &Item) {
-        let codes: Vec<String> = item.codes.iter().map(|code| code.key()).collect();
+        // Without the letter that says what kind of code it is.
+        let codes = Vec::from_iter(item.codes.iter().map(|code| plain(&code.key()[2..]))).join(" ");
         let (name, department) = (plain(&item.description), plain(&item.department.0));
-        let row = format!(
-            "\n{name}\t{department}\t{}\t{}",
-            plain(&codes.join(" ")),
-            item.id
-        );
+        let text = format!("\n{name}\t{department}\t{codes}\t{}", item.id);
         let open = self.pages.pop_if(|page| page.bounds.len() <= PAGE_ROWS);
         let mut page = open.unwrap_or_else(|| Page {
             text: String::new(),
             bounds: vec![0],
             slices: vec![[0; _]; SIGNATURE_BITS],
         });
-        let place = page.bounds.len() - 1;
-        for bit in signature(&row) {
-            page.slices[bit][place / 64] |= 1 << (place % 64);
-        }
-        page.text.push_str(&row);
+        let (place, id) = (page.bounds.len() - 1, format!("\t{}\n", item.id));
+        let lettered = [&codes, &id]
+            .into_iter()
+            .filter(|code| code.contains(char::is_alphabetic));
+        signature(&text)
+            .chain(lettered.flat_map(|code| code_signature(code)))
+            .for_each(|bit| page.slices[bit][place / 64] |= 1 << (place % 64));
+        page.text.push_str(&text);
         page.bounds.push(page.text.len());
+        let row = self.pages.len() * PAGE_ROWS + place;
         self.pages.push(page);
+        self.departments.add(&department, row);
+        for (nth, word) in words_of(&name)
+            .enumerate()
+            .filter(|(_, word)| is_word(word))
+        {
+            self.name_words.add(word, row);
+            if nth == 0 {
+                self.first_words.add(word, row);
+            }
+        }
     }
 
     /// At most so many items that have all the words, those whose name begins with the first one first. Where there
@@ -78,62 +103,114 @@ impl ItemIndex {
         let Some(first) = words.first() else {
             return Vec::new();
         };
-        let anywhere: Vec<Spellings> = words.iter().map(|word| as_typed(word)).collect();
-        let in_front = [vec![as_typed(&format!("\n{first}"))], anywhere.clone()].concat();
+        let anywhere = self.with_all(&words, contains);
+        let in_front = both(self.beginning_with(first), &anywhere);
         let begins = |row: &Row<'_>| row.name.starts_with(first);
-        let rows = self.candidates(&in_front).filter(begins);
-        let rows = rows.chain(self.candidates(&anywhere).filter(|row| !begins(row)));
+        let rows = self.rows(&in_front).filter(begins);
+        let rows = rows.chain(self.rows(&anywhere).filter(|row| !begins(row)));
         let rows = rows.filter(|row| words.iter().all(|word| row.has(word, contains)));
         let found: Vec<ItemId> = rows.take(limit).map(|row| row.id.into()).collect();
         if !found.is_empty() || !words.iter().any(|word| may_be_mistyped(word)) {
             return found;
         }
-        let alike: Vec<Spellings> = words.iter().map(|word| as_meant(word)).collect();
+        let alike = self.with_all(&words, resembles);
         let rows = self
-            .candidates(&alike)
+            .rows(&alike)
             .filter(|row| words.iter().all(|word| row.has(word, resembles)));
         rows.take(limit).map(|row| row.id.into()).collect()
     }
 
     /// The rows that may have all the words.
-    fn candidates<'a>(&'a self, words: &'a [Spellings]) -> impl Iterator<Item = Row<'a>> {
-        self.pages.iter().flat_map(move |page| {
-            let rows = words
-                .iter()
-                .fold([u64::MAX; _], |rows, word| page.narrow(&rows, word));
-            let groups = (0..rows.len()).filter(move |group| rows[*group] != 0);
-            groups
-                .flat_map(|group| 64 * group..64 * (group + 1))
-                .filter(move |place| rows[place / 64] & (1 << (place % 64)) != 0)
-                .filter_map(move |place| {
-                    Row::read(
-                        &page.text[*page.bounds.get(place)? + 1..*page.bounds.get(place + 1)?],
-                    )
-                })
-        })
+    fn with_all(&self, words: &[String], matches: fn(&str, &str) -> bool) -> RowSet {
+        let with = |word: &String| {
+            if !is_word(word) {
+                return self.with_bits(signature(word));
+            }
+            let mut rows = match word.len() >= CODE_CHARS_MIN {
+                true => self.with_bits(code_signature(word)),
+                false => self.with_bits(code_signature(&format!("\t{word}\n"))),
+            };
+            self.name_words
+                .mark(&mut rows, |known| matches(known, word));
+            self.departments
+                .mark(&mut rows, |known| known.starts_with(word));
+            rows
+        };
+        words
+            .iter()
+            .map(with)
+            .reduce(|rows, more| both(rows, &more))
+            .unwrap_or_default()
+    }
+
+    fn beginning_with(&self, word: &str) -> RowSet {
+        if !is_word(word) {
+            return self.with_bits(signature(&format!("\n{word}")));
+        }
+        let mut rows = vec![0; self.pages.len() * PAGE_GROUPS];
+        self.first_words
+            .mark(&mut rows, |known| known.starts_with(word));
+        rows
+    }
+
+    fn with_bits(&self, bits: impl Iterator<Item = usize>) -> RowSet {
+        let bits = Vec::from_iter(bits);
+        let of_page = |page: &Page| {
+            let mut rows = vec![u64::MAX; PAGE_GROUPS];
+            for bit in &bits {
+                if rows.iter().any(|group| *group != 0) {
+                    rows = both(rows, &page.slices[*bit]);
+                }
+            }
+            rows
+        };
+        self.pages.iter().flat_map(of_page).collect()
+    }
+
+    fn rows<'a>(&'a self, set: &'a [u64]) -> impl Iterator<Item = Row<'a>> {
+        let groups = (0..set.len()).filter(|group| set[*group] != 0);
+        let rows = groups.flat_map(|group| 64 * group..64 * (group + 1));
+        rows.filter(|row| set[row / 64] & (1 << (row % 64)) != 0)
+            .filter_map(|row| {
+                let (page, place) = (&self.pages[row / PAGE_ROWS], row % PAGE_ROWS);
+                Row::read(&page.text[*page.bounds.get(place)? + 1..*page.bounds.get(place + 1)?])
+            })
     }
 }
 
-impl Page {
-    /// Those of `rows` that may have a word.
-    fn narrow(&self, rows: &RowSet, word: &Spellings) -> RowSet {
-        let mut any: RowSet = [0; _];
-        for bits in word {
-            let mut left = *rows;
-            for bit in bits {
-                if left.iter().all(|group| *group == 0) {
-                    break;
-                }
-                for (left, has) in left.iter_mut().zip(&self.slices[*bit]) {
-                    *left &= has;
-                }
-            }
-            for (any, left) in any.iter_mut().zip(left) {
-                *any |= left;
-            }
-        }
-        any
+impl Vocabulary {
+    /// Rows are added in their order.
+    fn add(&mut self, word: &str, row: usize) {
+        let groups = self.0.entry(word.to_owned()).or_default();
+        let (group, bits) = groups
+            .pop_if(|(group, _)| *group == row / 64)
+            .unwrap_or((row / 64, 0));
+        groups.push((group, bits | (1 << (row % 64))));
     }
+
+    /// Adds the rows of all words that fit.
+    fn mark(&self, rows: &mut [u64], fits: impl Fn(&str) -> bool) {
+        let fitting = self.0.iter().filter(|(word, _)| fits(word));
+        for (group, bits) in fitting.flat_map(|(_, groups)| groups) {
+            rows[*group] |= bits;
+        }
+    }
+}
+
+fn both(mut rows: RowSet, others: &[u64]) -> RowSet {
+    for (group, other) in rows.iter_mut().zip(others) {
+        *group &= other;
+    }
+    rows
+}
+
+fn words_of(name: &str) -> impl Iterator<Item = &str> {
+    name.split(|c: char| !c.is_alphanumeric())
+}
+
+/// Whether it belongs in a vocabulary.
+fn is_word(text: &str) -> bool {
+    text.chars().all(char::is_alphanumeric) && text.contains(char::is_alphabetic)
 }
 
 /// The bits of a text, the most telling first. Those of a part are among those of the whole.
@@ -150,33 +227,14 @@ fn signature(text: &str) -> impl Iterator<Item = usize> {
     })
 }
 
-fn as_typed(word: &str) -> Spellings {
-    vec![signature(word).collect()]
-}
-
-/// What one slip leaves of a word: all but one letter, or all with two of them swapped.
-fn as_meant(word: &str) -> Spellings {
-    if !may_be_mistyped(word) {
-        return as_typed(word);
-    }
-    let mut spellings = Vec::new();
-    for (at, letter) in word.char_indices() {
-        let (before, after) = (&word[..at], &word[at + letter.len_utf8()..]);
-        spellings.push(signature(before).chain(signature(after)).collect());
-        let mut rest = after.chars();
-        if let Some(next) = rest.next() {
-            spellings.extend(as_typed(&format!(
-                "{before}{next}{letter}{}",
-                rest.as_str()
-            )));
-        }
-    }
-    spellings
+/// Other bits for the letters of codes, so that the same letters in a name do not set them.
+fn code_signature(code: &str) -> impl Iterator<Item = usize> {
+    signature(code).map(|bit| SIGNATURE_BITS - 1 - bit)
 }
 
 /// A number with another digit is another number.
 fn may_be_mistyped(word: &str) -> bool {
-    word.chars().count() >= MISTYPED_CHARS_MIN && word.contains(char::is_alphabetic)
+    word.chars().count() >= MISTYPED_CHARS_MIN && is_word(word)
 }
 
 impl Row<'_> {
@@ -217,8 +275,7 @@ fn resembles(name: &str, word: &str) -> bool {
             || named_rest.starts_with(typed)
             || ((a, c) == (d, b) && named_end.starts_with(typed_end))
     };
-    name.contains(word)
-        || (may_be_mistyped(word) && name.split(|c: char| !c.is_alphanumeric()).any(is_like))
+    name.contains(word) || (may_be_mistyped(word) && words_of(name).any(is_like))
 }
 
 fn split_first(text: &str) -> (Option<char>, &str) {

@@ -42,9 +42,14 @@ const CASHIER: &str = "101";
 const PIN: &str = "1357";
 /// As many as a search answers.
 const FOUND: usize = 30;
+/// A lane indexes its items soon after its start, and is at rest then.
+const INDEXED_AFTER: Duration = Duration::from_secs(3);
 const RECORDS_PER_CHANGE: usize = 500;
 /// Looked for letter by letter. The hard ones come first: mistyped, never together, or not there at all.
-const WORDS: [&str; 12] = [
+const WORDS: [&str; 15] = [
+    "baked beans",
+    "mild cheddar",
+    "yogurt",
     "choclate",
     "smokde tomatos",
     "organic dark",
@@ -280,11 +285,29 @@ fn key_figures(times: &[(usize, Duration)]) -> Vec<Figure> {
 async fn starts(folder: &Path) -> anyhow::Result<Vec<Figure>> {
     say("start of a lane with its window");
     let mut lane = start_process(folder, &[]).await?;
-    let (frames, memory) = first_frames(&mut lane).await?;
+    let (frames, mut memory) = first_frames(&mut lane).await?;
+    tokio::time::sleep(INDEXED_AFTER).await;
+    memory.extend(
+        lane.process
+            .resident_bytes()
+            .map(|bytes| bytes as f64 / 1e6),
+    );
+    let window = lane
+        .process
+        .windows()
+        .last()
+        .and_then(|pid| u32::try_from(*pid).ok());
+    let of_window = || {
+        window
+            .and_then(demo::processes::cpu_time_of)
+            .ok_or_else(|| anyhow::anyhow!("the window's process is gone"))
+    };
+    let window_before = of_window()?;
     let before = lane.process.cpu_time().unwrap_or_default();
     tokio::time::sleep(IDLE_FOR).await;
     let used = lane.process.cpu_time().unwrap_or_default() - before;
     let used = 100.0 * used.as_secs_f64() / IDLE_FOR.as_secs_f64();
+    let window_used = 100.0 * (of_window()? - window_before).div_duration_f64(IDLE_FOR);
     let returns = window_returns(&lane.process).await?;
     lane.process.close(SETTLE_LIMIT).await;
     Ok(vec![
@@ -297,6 +320,7 @@ async fn starts(folder: &Path) -> anyhow::Result<Vec<Figure>> {
             vec![used],
             None,
         ),
+        Figure::of("of that, by the window", "% core", vec![window_used], None),
     ])
 }
 
@@ -318,6 +342,9 @@ fn search_figure(items: usize) -> Figure {
         index.push(&Item {
             id: n.to_string().as_str().into(),
             description: format!("{sort} {goods}, item {n}"),
+            codes: vec![catalog::ItemCode::Gtin(catalog::Gtin(
+                4_000_000_000_000 + 7_919 * n as u64,
+            ))],
             ..blank.clone()
         });
     }
