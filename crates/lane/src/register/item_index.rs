@@ -2,7 +2,7 @@
 //!
 //! Each item is a row of text, and only rows that may match are read. Words with letters are few, so each has a list
 //! of its rows. Numbers and codes are nearly all different, so rows have a signature instead: one bit for each run of
-//! one to three bytes. Signatures are stored bit by bit across thousands of rows, and a few ANDs rule out most of them.
+//! a few bytes. Signatures are stored bit by bit across thousands of rows, and a few ANDs rule out most of them.
 //! Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
 
 use std::collections::BTreeMap;
@@ -26,6 +26,7 @@ pub struct ItemIndex {
     pub version: BookVersion,
     pages: Vec<Page>,
     name_words: Vocabulary,
+    /// Names that begin with a number or a sign are listed under the empty word.
     first_words: Vocabulary,
     departments: Vocabulary,
 }
@@ -85,15 +86,11 @@ impl ItemIndex {
         let row = self.pages.len() * PAGE_ROWS + place;
         self.pages.push(page);
         self.departments.add(&department, row);
-        for (nth, word) in words_of(&name)
-            .enumerate()
-            .filter(|(_, word)| is_word(word))
-        {
+        for word in words_of(&name).filter(|word| is_word(word)) {
             self.name_words.add(word, row);
-            if nth == 0 {
-                self.first_words.add(word, row);
-            }
         }
+        let first = words_of(&name).next().filter(|word| is_word(word));
+        self.first_words.add(first.unwrap_or_default(), row);
     }
 
     /// At most so many items that have all the words, those whose name begins with the first one first. Where there
@@ -144,13 +141,15 @@ impl ItemIndex {
     }
 
     fn beginning_with(&self, word: &str) -> RowSet {
-        if !is_word(word) {
-            return self.with_bits(signature(&format!("\n{word}")));
-        }
+        let first = words_of(word).next().unwrap_or_default();
         let mut rows = vec![0; self.pages.len() * PAGE_GROUPS];
-        self.first_words
-            .mark(&mut rows, |known| known.starts_with(word));
-        rows
+        self.first_words.mark(&mut rows, |known| {
+            known.starts_with(first) || (known.is_empty() && !is_word(first))
+        });
+        match is_word(word) {
+            true => rows,
+            false => both(rows, &self.with_bits(signature(&format!("\n{word}")))),
+        }
     }
 
     fn with_bits(&self, bits: impl Iterator<Item = usize>) -> RowSet {
@@ -218,18 +217,22 @@ fn signature(text: &str) -> impl Iterator<Item = usize> {
     let runs = [3, 2, 1]
         .into_iter()
         .flat_map(|length| text.as_bytes().windows(length));
-    runs.map(|run| {
+    // Codes are alike and there are only ten digits: these get longer runs, and half of the bits to themselves.
+    let is_number = |run: &&[u8]| run.iter().all(u8::is_ascii_digit);
+    let longer = text.as_bytes().windows(4).filter(is_number);
+    longer.chain(runs).map(move |run| {
         let packed = run.iter().fold(1_u32, |sum, byte| {
             (sum << 8) | u32::from(byte.to_ascii_lowercase())
         });
         // Fibonacci hashing.
-        (packed.wrapping_mul(0x9e37_79b1) >> (32 - SIGNATURE_BITS.ilog2())) as usize
+        let bit = (packed.wrapping_mul(0x9e37_79b1) >> (32 - SIGNATURE_BITS.ilog2())) as usize;
+        (bit & !1) | usize::from(is_number(&run))
     })
 }
 
 /// Other bits for the letters of codes, so that the same letters in a name do not set them.
 fn code_signature(code: &str) -> impl Iterator<Item = usize> {
-    signature(code).map(|bit| SIGNATURE_BITS - 1 - bit)
+    signature(code).map(|bit| bit ^ (SIGNATURE_BITS / 2))
 }
 
 /// A number with another digit is another number.
@@ -361,6 +364,10 @@ mod tests {
             ("4012", "Chips, banana", "snacks"),
             ("4013", "Jalapeño peppers", "produce"),
             ("4014", "Milk 1 l", "dairy"),
+            ("5001", "Gum, 7 sticks", "snacks"),
+            ("5002", "7up", "drinks"),
+            ("5003", "7 spices", "grocery"),
+            ("5004", "T-shirt", "clothes"),
         ] {
             index.push(&item(id, name, department));
         }
@@ -376,6 +383,8 @@ mod tests {
         check("4014", &["4014"]);
         check("bannanas", &["4011"]);
         check("mlik", &["4014"]);
+        check("7", &["5002", "5003", "5001"]);
+        check("t-sh", &["5004"]);
         check("bread", &[]);
         check("", &[]);
         assert_eq!(index.find("401", 2).len(), 2);
