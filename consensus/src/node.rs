@@ -1,7 +1,7 @@
 //! A node of the group.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -212,9 +212,12 @@ impl Consensus {
             stop,
         };
         Types::spawn(inner.autopilot().run(stopping));
-        Ok(Consensus {
-            inner: Arc::new(inner),
-        })
+        let inner = Arc::new(inner);
+        Types::spawn(stand_back_while_full(
+            Arc::downgrade(&inner),
+            inner.room.waiting(),
+        ));
+        Ok(Consensus { inner })
     }
 
     /// Creates a group whose only voter is this node.
@@ -576,4 +579,24 @@ fn open_log(
         state.writer.make_durable()?;
     }
     Ok(log)
+}
+
+/// A leader whose disk takes no writes hands over, since it would commit and answer little or nothing.
+async fn stand_back_while_full(node: Weak<Inner>, mut waiting: watch::Receiver<usize>) {
+    while waiting.wait_for(|writes| *writes > 0).await.is_ok() {
+        let Some(inner) = node.upgrade() else { return };
+        let status = inner.status.borrow().clone();
+        if status.is_leader
+            && !planted::is("full-leader-stays")
+            && let Some(heir) = inner.heir(&status.voters)
+        {
+            planted::sometimes!("a leader that cannot write hands over");
+            tracing::warn!(heir, "this lane cannot write, and hands the lead over");
+            // It fails only when the node has stopped.
+            drop(inner.raft.trigger().transfer_leader(heir).await);
+        }
+        let pause = inner.clock.sleep(inner.timing.election_max);
+        drop(inner);
+        pause.await;
+    }
 }

@@ -10,11 +10,15 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use catalog::ItemId;
 use ledger::{Head, LaneId, Seq};
+use money::Quantity;
 use sale::{Cart, PayWith};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 use crate::random::Dice;
+use crate::script::Errand;
 
 /// Customers who wait at a lane for what they began at another; one more gives up.
 const VISITS_MAX: usize = 4;
@@ -76,6 +80,21 @@ pub type ReturnSource = (String, u32);
 pub enum Visit {
     Slip(Box<Slip>),
     Goods(Goods),
+    Scripted(Errand),
+    /// The cashier says when they are free, and then waits for the customer of a lane that dies.
+    Rescue(oneshot::Sender<oneshot::Sender<Stranded>>),
+}
+
+/// A customer whose lane has died.
+#[derive(Debug)]
+pub struct Stranded {
+    pub lane: u32,
+    pub since: Instant,
+    /// What the customer saw rung up, and paid in cents.
+    pub lines: BTreeMap<u32, (ItemId, Quantity)>,
+    pub paid_minor: i64,
+    /// Told once the sale is taken over.
+    pub taken: oneshot::Sender<()>,
 }
 
 /// A gift card or a credit note that a customer carries.
@@ -131,6 +150,10 @@ impl Customers {
             // Where too many wait already the customer goes home.
             drop(counter.try_send(visit));
         }
+    }
+
+    pub fn counter(&self, lane_name: &str) -> Option<mpsc::Sender<Visit>> {
+        self.lock().counters.get(lane_name).cloned()
     }
 
     /// A customer waits with a slip.

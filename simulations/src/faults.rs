@@ -158,7 +158,11 @@ impl Driver {
     async fn freeze_one(&mut self, end: Instant) {
         if let Some((slot, _)) = self.victim() {
             let drawn = self.strikes(&[&slot], Vec::new());
+            let led = self.leads(&slot);
             self.store.freeze(&slot);
+            if led {
+                self.goes_on_without(&slot, end).await;
+            }
             sleep_until(end).await;
             self.store.thaw(&slot);
             self.store.timeline.strike_over(drawn);
@@ -243,11 +247,12 @@ impl Driver {
     /// The directions that the scenario names, if it does.
     fn links(&self) -> Option<Vec<(PeerId, PeerId)>> {
         let peer = |number: usize| self.store.slot(number).map(|slot| slot.place.clone());
-        let named = self.part.links.iter();
+        let named = self.part.cut_links();
         let links: Vec<_> = named
+            .iter()
             .filter_map(|Link { from, to }| peer(*from).zip(peer(*to)))
             .collect();
-        (!self.part.links.is_empty()).then_some(links)
+        (!named.is_empty()).then_some(links)
     }
 
     /// Both directions between two groups of lanes.
@@ -373,6 +378,62 @@ impl Driver {
         }
     }
 
+    fn leads(&self, slot: &Slot) -> bool {
+        self.store
+            .leader()
+            .is_some_and(|(leader, _)| leader.name == slot.name)
+    }
+
+    /// Liveness during a fault, where the scenario asks for it: a leader has just stopped working, and until `end`
+    /// the others must commit a manager's change and feed head office.
+    async fn goes_on_without(&self, lost: &Slot, end: Instant) {
+        let limit = self
+            .store
+            .scenario
+            .expect
+            .failover_max
+            .map(|limit| Duration::from_millis(limit.0));
+        let Some(limit) = limit.filter(|limit| Instant::now() + 3 * *limit < end) else {
+            return;
+        };
+        let Some((slot, process)) = self
+            .store
+            .running()
+            .into_iter()
+            .find(|(slot, _)| slot.name != lost.name)
+        else {
+            return;
+        };
+        let (begun, timeline) = (Instant::now(), &self.store.timeline);
+        let changed = process.invite().await;
+        let took = begun.elapsed();
+        self.store
+            .count(|counts| counts.failovers_ms.push(took.as_millis() as u64));
+        if changed.is_err() || took > limit {
+            timeline.violation(
+                Check::GoesOn,
+                &slot.name,
+                format!("a manager's change was not committed within {limit:?}"),
+            );
+        }
+        sleep_until(begun + limit).await;
+        if self.leads(lost) {
+            timeline.violation(
+                Check::GoesOn,
+                &lost.name,
+                format!("it still leads after {limit:?}"),
+            );
+        }
+        let applied = process
+            .lane
+            .read(|tables| StoreView::new(tables).entries())
+            .unwrap_or(0);
+        sleep_until(end).await;
+        if self.store.office.acknowledged() < applied {
+            timeline.violation(Check::GoesOn, "hq", "its backlog did not shrink");
+        }
+    }
+
     /// Has a lane journal something that does not change what its cashier rings up.
     async fn fact(&self, process: &SimProcess) -> Option<Seq> {
         let words = || "failover".to_owned();
@@ -466,6 +527,7 @@ impl Driver {
         };
         let (records, prices) = goods::new_prices(&mut self.dice, number);
         let command = Proposal::Reference {
+            at_ms: process.lane.providers().clock.wall_ms(),
             author: "manager".to_owned(),
             records,
         };

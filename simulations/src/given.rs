@@ -1,7 +1,6 @@
 //! What customers were given of promotions that are given only so often.
 //!
-//! Lanes do not ask each other: several may give what is left at one moment, and a sale that was told of
-//! it before a split keeps it. So each gift is kept here, with its place in its lane's journal, and a later
+//! Each gift is kept here, with its place in its lane's journal, and a later
 //! one is held against what its lane held as paying began: by that, nobody gives more than there is.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

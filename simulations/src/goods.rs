@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item, ItemCode, ItemId,
-    Permission, PointsWorth, Record, Role, Selling, Settings, TaxCategory,
+    Customer, CustomerDetail, CustomerId, CutOffPolicy, CutOffRule, Department, Employee,
+    EmployeeId, Item, ItemCode, ItemId, Permission, PointsWorth, PriceConflictRule, Record,
+    RightKind, Role, Selling, Settings, TaxCategory,
 };
 use money::{Currency, Money, Rate, Unit};
+use sale::Command;
 
 use crate::random::Dice;
 use crate::scenario::Scenario;
@@ -124,6 +126,9 @@ limit = { basket = 1 }
 /// The most that a customer may owe, in cents, where there is a limit.
 pub const OWED_MAX_MINOR: i64 = 4_000;
 
+/// The most that a lane risks on a day, in cents.
+const RISK_MAX_MINOR: u32 = 10_000;
+
 /// Ten points are worth half a dollar.
 const POINTS_WORTH: PointsWorth = PointsWorth {
     step: 10,
@@ -154,7 +159,7 @@ pub const LIMITS: [Limit; 3] = [
         promotion: "first-towels",
         item: "TOWELS",
         price: "4.00",
-        times: 60,
+        times: 50,
         in_store: true,
     },
     Limit {
@@ -246,7 +251,19 @@ fn employee(id: &str, name: &str, role: Role) -> Record {
 
 /// A supervisor voids what a customer has left at the lane.
 fn settings(scenario: &Scenario) -> Settings {
+    let rules = match scenario.takes_risks {
+        true => BTreeMap::from([(RightKind::Offer, CutOffRule::Accept)]),
+        false => BTreeMap::from(
+            [RightKind::CustomerLimit, RightKind::Voucher].map(|kind| (kind, CutOffRule::Refuse)),
+        ),
+    };
     Settings {
+        cut_off: CutOffPolicy {
+            rules,
+            risk_max_minor: Some(RISK_MAX_MINOR),
+        },
+        // The check of prices expects the order of the log.
+        price_conflicts: PriceConflictRule::HeadOffice,
         permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,
         account_limit_minor: scenario.every_tender.then_some(OWED_MAX_MINOR),
@@ -345,6 +362,29 @@ pub fn pick(dice: &mut Dice, pieces: Option<u32>) -> (String, Option<String>) {
             let several = pieces.filter(|pieces| *pieces > 1);
             ((*id).to_owned(), several.map(|pieces| pieces.to_string()))
         }
+    }
+}
+
+pub fn gift_card_sale(number: &str) -> Command {
+    Command::Sell {
+        code: GIFT_CARD.to_owned(),
+        quantity: None,
+        price: None,
+        serial: Some(number.to_owned()),
+        chosen: Vec::new(),
+        lot: None,
+    }
+}
+
+/// Takes the first line of a receipt back.
+pub fn whole_return(receipt: &str) -> Command {
+    Command::Return {
+        receipt: receipt.to_owned(),
+        line: 1,
+        quantity: None,
+        reason: "broken".to_owned(),
+        restock: false,
+        serial: None,
     }
 }
 

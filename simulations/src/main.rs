@@ -12,6 +12,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
+use simulations::reduced::Contest;
 use simulations::scenario::{Cents, Scenario};
 use simulations::{
     Options, RunReport, Sweep, SweepRow, baskets, mutants, picture, scenario, shrink, simulate,
@@ -110,6 +111,17 @@ enum Command {
         /// The first seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
+    },
+    /// Lets lanes compete for scarce things in a reduced store: the real rules without Raft, disks and clocks.
+    Contests {
+        /// Runs of each contest.
+        #[arg(long, default_value_t = 1000)]
+        runs: u64,
+        /// The first seed.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+        #[arg(long)]
+        only: Option<Contest>,
     },
     /// Runs many seeds.
     Sweep {
@@ -217,6 +229,9 @@ fn carry_out(command: Command, json: bool) -> anyhow::Result<bool> {
                 (false, false) => hunt::Shape::Text,
             };
             hunt::mutants(&only, seed, seeds, jobs, shape)
+        }
+        Command::Contests { runs, seed, only } => {
+            contests(seed..seed.saturating_add(runs), only, json)
         }
         Command::Failover { trials, seed } => failover::failover(trials, seed, json),
         Command::Sweep {
@@ -415,6 +430,9 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         sum.failures,
         swept.real_seconds
     );
+    for mark in &swept.unreached {
+        println!("never reached: {mark}");
+    }
     if swept.cut_short {
         println!("stopped before all seeds were run");
     }
@@ -470,4 +488,49 @@ fn print_failure(report: &RunReport) {
         eprintln!("  BROKEN  {violation}");
     }
     eprintln!("  again:  {}", report.replay);
+}
+
+fn contests(
+    seeds: std::ops::Range<u64>,
+    only: Option<Contest>,
+    json: bool,
+) -> anyhow::Result<bool> {
+    let mut rows = Vec::new();
+    for contest in Contest::ALL
+        .into_iter()
+        .filter(|contest| only.is_none_or(|only| only == *contest))
+    {
+        let (start, begun, mut shown) = (
+            contest.start(contest.lanes()),
+            Instant::now(),
+            Instant::now(),
+        );
+        for seed in seeds.clone() {
+            start
+                .clone()
+                .run(seed)
+                .map_err(|what| anyhow::anyhow!("{contest:?} with --seed {seed}: {what}"))?;
+            if shown.elapsed() > PROGRESS_EVERY {
+                shown = Instant::now();
+                eprintln!("  {contest:?}: seed {seed}");
+            }
+        }
+        let (runs, lanes, seconds) = (
+            seeds.end - seeds.start,
+            contest.lanes(),
+            begun.elapsed().as_secs(),
+        );
+        rows.push(
+            serde_json::json!({ "contest": format!("{contest:?}"), "runs": runs, "lanes": lanes }),
+        );
+        if !json {
+            println!(
+                "{contest:?}: {runs} runs of {lanes} lanes, nothing given twice or stuck, {seconds} s"
+            );
+        }
+    }
+    if json {
+        println!("{}", serde_json::json!({ "ok": true, "contests": rows }));
+    }
+    Ok(true)
 }

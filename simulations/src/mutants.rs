@@ -466,7 +466,7 @@ pub const MUTANTS: &[Mutant] = &[
         4,
         mutant(
             "conflict-unnoticed",
-            "split-in-two",
+            "at-risk",
             60,
             8,
             "goods that came back twice are before nobody",
@@ -517,7 +517,7 @@ pub const MUTANTS: &[Mutant] = &[
         4,
         mutant(
             "exception-names-another-line",
-            "split-in-two",
+            "at-risk",
             60,
             8,
             "an exception names a line of a receipt of which nothing came back twice",
@@ -529,6 +529,126 @@ pub const MUTANTS: &[Mutant] = &[
         60,
         3,
         "a question to the card terminal has the number of the one before, and its charge pays again",
+    ),
+    // Rights and take-over.
+    mutant(
+        "tender-goes-around-rights",
+        "split-spenders",
+        60,
+        12,
+        "a gift card pays without a right",
+    ),
+    mutant(
+        "refund-goes-around-rights",
+        "split-spenders",
+        60,
+        12,
+        "goods are refunded without a right",
+    ),
+    mutant(
+        "coupon-goes-around-rights",
+        "split-spenders",
+        60,
+        12,
+        "a coupon is used without a right",
+    ),
+    mutant(
+        "slip-goes-around-rights",
+        "split-spenders",
+        60,
+        12,
+        "a sale that is partly paid is resumed without a right",
+    ),
+    mutant(
+        "denial-ignored",
+        "same-instant",
+        60,
+        12,
+        "a lane spends what the store has denied it",
+    ),
+    mutant(
+        "grants-ignore-each-other",
+        "same-instant",
+        60,
+        12,
+        "the store grants what it has granted before",
+    ),
+    mutant(
+        "sale-holds-nothing",
+        "door-busters",
+        60,
+        12,
+        "what an open sale has drawn counts as free",
+    ),
+    mutant(
+        "slip-drops-its-rights",
+        "same-instant",
+        60,
+        12,
+        "what has paid part of a suspended sale counts as free",
+    ),
+    mutant(
+        "silence-grants",
+        "split-spenders",
+        60,
+        12,
+        "a request without an answer counts as granted",
+    ),
+    mutant(
+        "share-never-empty",
+        "door-busters",
+        60,
+        12,
+        "a lane draws on a share again and again",
+    ),
+    mutant(
+        "returned-share-spent",
+        "last-fifty",
+        60,
+        12,
+        "a lane returns a share and goes on spending it",
+    ),
+    mutant(
+        "shares-never-returned",
+        "door-busters",
+        60,
+        12,
+        "a lane keeps the shares that it does not use",
+    ),
+    mutant(
+        "take-over-drops-tenders",
+        "take-over",
+        60,
+        12,
+        "a sale is taken over without what was paid",
+    ),
+    mutant(
+        "take-over-forgets-the-card",
+        "take-over",
+        60,
+        12,
+        "a sale is taken over without its card payment in doubt",
+    ),
+    mutant(
+        "take-over-loses-a-scan",
+        "take-over",
+        60,
+        12,
+        "a sale is taken over without its last event",
+    ),
+    mutant(
+        "old-lane-not-fenced",
+        "take-over",
+        60,
+        12,
+        "a lane goes on with a sale that was taken over",
+    ),
+    mutant(
+        "full-leader-stays",
+        "full-leader",
+        60,
+        12,
+        "a leader that cannot write goes on leading",
     ),
     // The register.
     mutant(
@@ -568,7 +688,7 @@ pub const MUTANTS: &[Mutant] = &[
 ];
 
 /// One of each kind, quickly caught.
-pub const QUICK: [&str; 8] = [
+pub const QUICK: [&str; 10] = [
     "journal-acknowledged-unwritten",
     "vote-not-kept",
     "clock-in-apply",
@@ -577,6 +697,8 @@ pub const QUICK: [&str; 8] = [
     "change-forgotten",
     "gift-card-never-empty",
     "void-not-journalled",
+    "grants-ignore-each-other",
+    "old-lane-not-fenced",
 ];
 
 /// What became of a planted bug.
@@ -702,7 +824,12 @@ mod tests {
         for folder in ["crates", "consensus", "node"] {
             collect(&root.join(folder), &mut found);
         }
-        let listed: BTreeSet<String> = MUTANTS.iter().map(|m| m.name.to_owned()).collect();
+        let listed: BTreeSet<String> = MUTANTS
+            .iter()
+            .map(|m| m.name)
+            .chain(crate::MARKS.iter().copied())
+            .map(str::to_owned)
+            .collect();
         assert_eq!(found, listed);
     }
 

@@ -19,7 +19,10 @@ use hq::{HqStore, SqliteStore};
 use ledger::StoreId;
 use providers::Clock;
 use sync::{HqLink, HqLinkError};
-use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, ReturnHeld};
+use wire::{
+    HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, HqRights, HqRightsRequest,
+    ReturnHeld,
+};
 
 use crate::clock::SimClock;
 use crate::disk::{SimDevice, SimDisk, Workers};
@@ -292,6 +295,13 @@ impl Office {
         answer.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
+    fn rights(&self, store: StoreId, request: HqRightsRequest) -> Result<HqRights, HqLinkError> {
+        let now_ms = self.clock.wall_ms();
+        let asked = self.try_books(async |books| books.rights(store, request, now_ms).await);
+        let answer = asked.ok_or_else(not_there)?.map(|(answer, _)| answer);
+        answer.map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
     fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let asked = self.try_books(async |books| books.hold_return(store, keep, now_ms).await);
@@ -396,6 +406,15 @@ impl HqLink for OfficeLink {
     async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         self.asked().await?;
         self.answered(self.office.receipt(store, code)).await
+    }
+
+    async fn rights(
+        &self,
+        store: StoreId,
+        request: HqRightsRequest,
+    ) -> Result<HqRights, HqLinkError> {
+        self.asked().await?;
+        self.answered(self.office.rights(store, request)).await
     }
 
     async fn hold_return(

@@ -55,7 +55,11 @@ fn term(process: &SimProcess) -> u64 {
 async fn change_prices(process: &SimProcess) -> Outcome {
     let (records, _) = goods::new_prices(&mut Dice::new(5), 1);
     let author = "manager".to_owned();
-    let change = Proposal::Reference { author, records };
+    let change = Proposal::Reference {
+        at_ms: 0,
+        author,
+        records,
+    };
     process.propose(change).await.expect("the lanes agree")
 }
 
@@ -98,6 +102,7 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                 // It may be the one that dies: then nobody answers.
                 let change = async {
                     any.propose(Proposal::Reference {
+                        at_ms: 0,
                         author: "manager".to_owned(),
                         records: goods::new_prices(&mut Dice::new(seed), 1).0,
                     })

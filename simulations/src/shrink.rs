@@ -144,6 +144,7 @@ fn part(
         _ => Who::Any,
     };
     Some(FaultPart {
+        groups: Vec::new(),
         what,
         at: When::After(SpanRange(at_ms, at_ms)),
         lasts: SpanRange(lasts_ms, lasts_ms),

@@ -1,6 +1,7 @@
 //! One simulation: a scenario, a seed, one thread, virtual time.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -21,6 +22,7 @@ use crate::faults::Driver;
 use crate::log;
 use crate::random::Dice;
 use crate::scenario::{Cents, Scenario};
+use crate::script;
 use crate::store::{Counts, Slot, Store};
 use crate::timeline::{Happening, Timeline, TimelineMarks, Violation};
 use crate::trace::{self, Keep, Trace};
@@ -80,6 +82,8 @@ pub struct RunReport {
     /// The running hash of everything that happened: equal for equal runs.
     pub trace_hash: u64,
     pub trace_events: u64,
+    /// The rare branches that it reached, of [`crate::MARKS`].
+    pub reached: BTreeSet<&'static str>,
     #[serde(skip)]
     pub trace: Trace,
     #[serde(skip)]
@@ -106,7 +110,8 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
     PANICS.with_borrow_mut(Vec::clear);
     let dice = Dice::new(seed);
     let executor = Executor::new(&dice);
-    let scenario = scenario.clone();
+    let scenario = scenario.drawn(&dice);
+    planted::take_reached();
     let report = executor.clone().run(&runtime, async move {
         trace::begin(options.keep);
         let timeline = Arc::new(Timeline::begin());
@@ -125,6 +130,7 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
     report.map(|report| RunReport {
         trace_hash: trace.hash,
         trace_events: trace.events,
+        reached: planted::take_reached(),
         trace,
         ..report
     })
@@ -228,7 +234,7 @@ impl Run {
             let driver = Driver {
                 store: self.store.clone(),
                 number,
-                first_ms: self.scenario.first_ms(part),
+                first_ms: self.scenario.first_ms(part.at),
                 lasts_ms: self.scenario.range_ms(part.lasts),
                 again_ms: part.again.map(|again| self.scenario.range_ms(again)),
                 part: part.clone(),
@@ -239,6 +245,10 @@ impl Run {
             faults.push(providers::spawn(driver.run()));
         }
         drop(joined);
+        faults.push(providers::spawn(script::play(
+            self.store.clone(),
+            self.dice.fork("script"),
+        )));
         while let Some(slot) = joining.recv().await {
             seat(&mut cashiers, slot);
         }
@@ -378,6 +388,7 @@ impl Run {
             false_exceptions: tally.false_exceptions,
             trace_hash: 0,
             trace_events: 0,
+            reached: BTreeSet::new(),
             trace: Trace::default(),
             timeline: self.timeline.happenings(),
             marks: self.timeline.marks(),

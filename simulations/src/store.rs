@@ -36,9 +36,10 @@ use crate::given::GivenOut;
 use crate::goods;
 use crate::network::{Fabric, SimNet};
 use crate::office::{Office, OfficeLink};
+use crate::peripherals::SimPeripherals;
 use crate::random::{Dice, SimRandom};
 use crate::scenario::Scenario;
-use crate::terminal::SimTerminal;
+use crate::terminal::{SimTerminal, Terminals};
 use crate::timeline::Timeline;
 
 use slot::Begun;
@@ -139,7 +140,10 @@ pub struct Store {
     /// What customers had a claim to, and what they were given of it.
     pub accounts: Arc<Accounts>,
     /// By the names of their lanes.
-    terminals: Mutex<BTreeMap<String, Arc<SimTerminal>>>,
+    terminals: Arc<Terminals>,
+    peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
+    /// Held while a lane is down for a take-over: one at a time.
+    pub rescue: tokio::sync::Mutex<()>,
 }
 
 #[derive(Default)]
@@ -184,7 +188,9 @@ impl Store {
             customers: Customers::default(),
             given: GivenOut::default(),
             accounts: Arc::new(Accounts::of(scenario)),
-            terminals: Mutex::default(),
+            terminals: Arc::default(),
+            peripherals: Mutex::default(),
+            rescue: Default::default(),
         }))
     }
 
@@ -355,6 +361,7 @@ impl Store {
             .process()
             .ok_or_else(|| anyhow!("the first lane did not start"))?;
         let command = Proposal::Reference {
+            at_ms: 0,
             author: "simulation".to_owned(),
             records: goods::everything(&self.scenario),
         };
@@ -477,9 +484,9 @@ impl Store {
             log_limits: self.scenario.log_limits(),
             supports: self.release_of(slot),
             terminal: self.terminal_of(slot),
-            printer: None,
+            printer: self.peripherals_of(slot).map(|printer| printer as _),
             scale: None,
-            signer: None,
+            signer: self.peripherals_of(slot).map(|signer| signer as _),
             mailer: None,
         };
         let started_at = Instant::now();
@@ -521,6 +528,40 @@ impl Store {
         Started::Done
     }
 
+    fn peripherals_of(&self, slot: &Slot) -> Option<Arc<SimPeripherals>> {
+        let mut all = self
+            .peripherals
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let new = || {
+            Arc::new(SimPeripherals::new(
+                &slot.name,
+                &self.dice,
+                self.timeline.clone(),
+            ))
+        };
+        self.scenario
+            .peripherals
+            .then(|| all.entry(slot.name.clone()).or_insert_with(new).clone())
+    }
+
+    /// A receipt that has yet to be printed or signed, where lanes do that.
+    pub fn unfinished_receipt(&self) -> Option<String> {
+        let all = self
+            .peripherals
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let told = self.told();
+        let mut receipts = told
+            .receipts
+            .iter()
+            .map(|sale| &sale.receipt)
+            .filter(|_| !all.is_empty());
+        let unfinished =
+            receipts.find(|receipt| !all.values().any(|lane| lane.has_finished(receipt)));
+        unfinished.map(|receipt| format!("receipt {} is not printed and signed", receipt.id))
+    }
+
     /// The card terminal at a lane, where the store takes cards.
     fn terminal_of(&self, slot: &Slot) -> Option<Arc<dyn CardTerminal>> {
         if !self.scenario.every_tender {
@@ -530,7 +571,13 @@ impl Store {
         let mut terminals = terminals.unwrap_or_else(PoisonError::into_inner);
         let terminal = terminals.entry(slot.name.clone()).or_insert_with(|| {
             let (timeline, accounts) = (self.timeline.clone(), self.accounts.clone());
-            Arc::new(SimTerminal::new(&slot.name, &self.dice, timeline, accounts))
+            Arc::new(SimTerminal::new(
+                &slot.name,
+                &self.dice,
+                timeline,
+                accounts,
+                Arc::downgrade(&self.terminals),
+            ))
         });
         Some(terminal.clone())
     }

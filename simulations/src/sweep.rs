@@ -20,6 +20,17 @@ const ENDS_WITHIN: Duration = Duration::from_secs(300);
 /// Failures after which a sweep ends even if it was to go on.
 const FAILURES_MAX: usize = 100;
 
+/// The rare branches that the product marks with `sometimes!`.
+pub const MARKS: &[&str] = &[
+    "a command stops waiting for a right",
+    "a lane is away with a sale or rights",
+    "a lane learns that its sale was taken over",
+    "a leader that cannot write hands over",
+    "a right is denied",
+    "a share is returned",
+    "a share is topped up",
+];
+
 /// What is swept.
 #[derive(Clone)]
 pub struct Sweep {
@@ -94,6 +105,8 @@ pub struct Swept {
     pub real_seconds: f64,
     pub rows: Vec<SweepRow>,
     pub failures: Vec<RunReport>,
+    /// The [`MARKS`] that no simulation reached.
+    pub unreached: Vec<&'static str>,
 }
 
 /// What a sweep's threads share.
@@ -177,7 +190,7 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
             ..SweepRow::default()
         });
     }
-    let mut failures = Vec::new();
+    let (mut failures, mut unreached) = (Vec::new(), MARKS.to_vec());
     let mut last_seed = sweep.seeds.0;
     // Nobody waits for these threads: one in which time stands still would never end.
     let (done, reports) = channel();
@@ -195,6 +208,7 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
     drop(done);
     while let Some(report) = next_report(&reports, &work)? {
         each(&report);
+        unreached.retain(|mark| !report.reached.contains(mark));
         last_seed = last_seed.max(report.seed);
         let row = rows.iter_mut().find(|row| row.scenario == report.scenario);
         row.ok_or_else(|| anyhow!("a report of no scenario"))?
@@ -214,6 +228,7 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
         real_seconds: work.began_at.elapsed().as_secs_f64(),
         rows,
         failures,
+        unreached,
     })
 }
 

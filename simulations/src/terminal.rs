@@ -2,7 +2,7 @@
 //! a question asks once, and says the same of it whenever it is asked again.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use devices::nexo::TerminalStyle;
@@ -22,7 +22,11 @@ const LOST_PERMILLE: u64 = 60;
 /// How long a customer looks for the card, in milliseconds.
 const TAKES_MS: (u64, u64) = (100, 3_000);
 
+/// The terminals of a store, by the names of their lanes.
+pub type Terminals = Mutex<BTreeMap<String, Arc<SimTerminal>>>;
+
 pub struct SimTerminal {
+    all: Weak<Terminals>,
     name: String,
     dice: Dice,
     timeline: Arc<Timeline>,
@@ -37,6 +41,7 @@ impl SimTerminal {
         dice: &Dice,
         timeline: Arc<Timeline>,
         accounts: Arc<Accounts>,
+        all: Weak<Terminals>,
     ) -> SimTerminal {
         let name = format!("terminal-of-{lane_name}");
         SimTerminal {
@@ -45,7 +50,34 @@ impl SimTerminal {
             timeline,
             accounts,
             answers: Mutex::default(),
+            all,
         }
+    }
+
+    fn answer(&self, ask: &CardAsk, heard: TerminalReach) -> BoxFuture<'static, CardAnswer> {
+        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(answer) = answers.get(&ask.number) {
+            return Box::pin(ready(answer.clone()));
+        }
+        let mut dice = self.dice.fork(&ask.number.to_string());
+        let answer = match heard {
+            TerminalReach::Never => self.carry_out(ask, &mut dice),
+            TerminalReach::Perhaps => CardAnswer::Declined {
+                reason: "the terminal was not asked".to_owned(),
+            },
+        };
+        answers.insert(ask.number, answer.clone());
+        let takes = Duration::from_millis(dice.between(TAKES_MS.0, TAKES_MS.1));
+        let is_lost = dice.chance(LOST_PERMILLE);
+        Box::pin(async move {
+            sleep(takes).await;
+            match is_lost {
+                true => CardAnswer::Doubtful {
+                    reason: "the line to the terminal broke".to_owned(),
+                },
+                false => answer,
+            }
+        })
     }
 
     /// Does what is asked for the first time.
@@ -63,6 +95,15 @@ impl SimTerminal {
             CardWork::Pay { amount, .. } | CardWork::Refund { amount, .. } => {
                 let at_ms = self.timeline.elapsed_ms();
                 (self.accounts).charged(&transaction.id, amount.minor(), &self.name, at_ms);
+            }
+            CardWork::Reverse { original, .. }
+                if !original
+                    .id
+                    .starts_with(ask.route.as_ref().unwrap_or(&self.name)) =>
+            {
+                return CardAnswer::Declined {
+                    reason: "another terminal made this charge".to_owned(),
+                };
             }
             CardWork::Reverse { original, .. } => self.accounts.charge_taken_back(&original.id),
         }
@@ -90,35 +131,31 @@ impl CardTerminal for SimTerminal {
         &self.name
     }
 
+    fn route(&self) -> String {
+        self.name.clone()
+    }
+
     fn ask(
         &self,
         ask: &CardAsk,
         heard: TerminalReach,
         _style: TerminalStyle,
     ) -> BoxFuture<'static, CardAnswer> {
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(answer) = answers.get(&ask.number) {
-            return Box::pin(ready(answer.clone()));
-        }
-        let mut dice = self.dice.fork(&ask.number.to_string());
-        let answer = match heard {
-            TerminalReach::Never => self.carry_out(ask, &mut dice),
-            TerminalReach::Perhaps => CardAnswer::Declined {
-                reason: "the terminal was not asked".to_owned(),
-            },
-        };
-        answers.insert(ask.number, answer.clone());
-        let takes = Duration::from_millis(dice.between(TAKES_MS.0, TAKES_MS.1));
-        let is_lost = dice.chance(LOST_PERMILLE);
-        Box::pin(async move {
-            sleep(takes).await;
-            match is_lost {
-                true => CardAnswer::Doubtful {
-                    reason: "the line to the terminal broke".to_owned(),
+        if let Some((first, all)) = ask.inherited.as_ref().zip(self.all.upgrade()) {
+            let all = all.lock().unwrap_or_else(PoisonError::into_inner);
+            let there = all
+                .values()
+                .find(|other| Some(&other.name) == ask.route.as_ref())
+                .expect("a route leads to a terminal");
+            return there.answer(
+                &CardAsk {
+                    number: first.number,
+                    ..ask.clone()
                 },
-                false => answer,
-            }
-        })
+                heard,
+            );
+        }
+        self.answer(ask, heard)
     }
 
     fn show(&self, _rows: Vec<String>) -> BoxFuture<'static, bool> {

@@ -8,7 +8,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::Serialize;
 use tokio::time::Instant;
 
+use crate::accounts::things_touched;
 use crate::checks::Check;
+use crate::customers::{JournalEnds, JournalPosition};
 use crate::log;
 use crate::trace::{self, TraceKind};
 
@@ -103,6 +105,12 @@ pub struct SaleMark {
     pub receipt: String,
     pub lines: usize,
     pub total: String,
+    /// The scarce things that it makes or spends, in words.
+    pub things: Vec<String>,
+    /// When each lane was first seen to hold it.
+    pub known_ms: BTreeMap<String, u64>,
+    #[serde(skip)]
+    place: JournalPosition,
 }
 
 /// Everything a picture is drawn from.
@@ -130,6 +138,8 @@ pub struct Timeline {
 struct Inner {
     happenings: Vec<Happening>,
     left_out: usize,
+    /// By lane: how many sales were looked at, and those of them that it does not hold.
+    awaited: BTreeMap<String, (usize, Vec<usize>)>,
     violations: Vec<Violation>,
     marks: TimelineMarks,
 }
@@ -220,6 +230,32 @@ impl Timeline {
         strikes.len() - 1
     }
 
+    /// Whether a fault is going on, or ended within this time. A change of prices is none.
+    pub fn was_struck_within(&self, ms: u64) -> bool {
+        let since = self.elapsed_ms().saturating_sub(ms);
+        self.lock()
+            .marks
+            .strikes
+            .iter()
+            .any(|strike| strike.what != "new-prices" && strike.to_ms.is_none_or(|to| to >= since))
+    }
+
+    /// Notes which receipts a lane holds by now.
+    pub fn holds(&self, lane: &str, held: &JournalEnds) {
+        let at_ms = self.elapsed_ms();
+        let inner = &mut *self.lock();
+        let (listed, awaited) = inner.awaited.entry(lane.to_owned()).or_default();
+        awaited.extend(std::mem::replace(listed, inner.marks.sales.len())..inner.marks.sales.len());
+        awaited.retain(|number| {
+            let sale = &mut inner.marks.sales[*number];
+            let is_here = sale.place.is_in(held);
+            if is_here {
+                sale.known_ms.insert(lane.to_owned(), at_ms);
+            }
+            !is_here
+        });
+    }
+
     pub fn strike_over(&self, number: usize) {
         let now_ms = self.elapsed_ms();
         if let Some(strike) = self.lock().marks.strikes.get_mut(number) {
@@ -227,7 +263,7 @@ impl Timeline {
         }
     }
 
-    pub fn sale(&self, lane: &str, receipt: &sale::Receipt) {
+    pub fn sale(&self, lane: &str, receipt: &sale::Receipt, place: JournalPosition) {
         let at_ms = self.elapsed_ms();
         let mark = SaleMark {
             at_ms,
@@ -235,6 +271,9 @@ impl Timeline {
             receipt: receipt.id.clone(),
             lines: receipt.lines.len(),
             total: receipt.totals.total.to_string(),
+            things: things_touched(receipt),
+            known_ms: BTreeMap::new(),
+            place,
         };
         self.lock().marks.sales.push(mark);
     }

@@ -10,7 +10,7 @@ use simulations::{Options, simulate};
 const SELLING_S: u64 = 8;
 
 fn shorten(scenario: &mut Scenario) {
-    scenario.sells_for.0 = SELLING_S * 1_000 * scenario.faster();
+    scenario.shorten(SELLING_S * 1_000);
 }
 
 fn trace(scenario: &Scenario, seed: u64, keep: Keep) -> Trace {

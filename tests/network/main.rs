@@ -11,11 +11,15 @@
 
 mod bad_line;
 mod cables;
+mod conflicts;
 mod dice;
 mod frozen;
 mod joining;
 mod lan;
+mod rights;
 mod robots;
 mod splits;
 mod store;
 mod strangers;
+mod take_over;
+mod till;

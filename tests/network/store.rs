@@ -44,7 +44,7 @@ fn checked(mut command: Command) -> Output {
 }
 
 /// Runs `lanemesh`, which has no need of the network.
-fn lanemesh(arguments: &[&str]) -> Output {
+pub fn lanemesh(arguments: &[&str]) -> Output {
     let mut command = Command::new(LANEMESH);
     command.args(arguments);
     checked(command)
@@ -76,8 +76,12 @@ pub struct Lane {
 }
 
 impl Lane {
-    async fn start(host: Host, number: u64, folder: PathBuf) -> Lane {
-        let process = start(&host, &folder, &["lane", text(&folder)]);
+    pub async fn start(host: Host, number: u64, folder: PathBuf, options: &[&str]) -> Lane {
+        let process = start(
+            &host,
+            &folder,
+            &[&["lane", text(&folder)], options].concat(),
+        );
         let client = Lane::answering(&host, &folder, &process).await;
         Lane {
             process,
@@ -131,8 +135,20 @@ impl Lane {
 
     /// Starts the lane again after it was closed.
     pub async fn open(&mut self) {
+        self.open_with(&[], &[]).await;
+    }
+
+    /// The same with variables in its environment, as `NAME=value`, and options.
+    pub async fn open_with(&mut self, variables: &[&str], options: &[&str]) {
         let _ = std::fs::remove_file(self.folder.join(API_FILE));
-        self.process = start(&self.host, &self.folder, &["lane", text(&self.folder)]);
+        // A file that may not grow fails to be written, and does not end the lane.
+        let mut program = self.host.command("env");
+        program.arg("--ignore-signal=XFSZ").args(variables);
+        program
+            .args([LANEMESH, "lane", text(&self.folder), "--until-stdin-closes"])
+            .args(options);
+        self.process =
+            Process::start(program, &self.folder.with_extension("out")).expect("the binary runs");
         self.client = Lane::answering(&self.host, &self.folder, &self.process).await;
     }
 
@@ -229,7 +245,7 @@ impl Store {
         let create = ["store", "create", text(&folder), "--name", "Test store"];
         let hq = ["--hq", &url, "--hq-token-file", text(&token)];
         lanemesh(&[&create[..], &hq].concat());
-        let lane = Lane::start(self.lan.plug_in(), 1, folder).await;
+        let lane = Lane::start(self.lan.plug_in(), 1, folder, &[]).await;
         for file in sample::FILES {
             let client = lane.client.clone();
             let bytes = file.text.as_bytes().to_vec();
@@ -241,6 +257,19 @@ impl Store {
             assert_eq!(report["problem_count"], 0, "{report}");
         }
         self.lanes.push(lane);
+    }
+
+    /// Publishes a file at head office.
+    pub fn publish(&self, name: &str, content: &str) {
+        let (file, token) = (
+            self.folder.path().join(name),
+            self.folder.path().join("hq/hq-token"),
+        );
+        std::fs::write(&file, content).expect("the folder can be written");
+        let mut publish = self.hq_host.command(LANEMESH);
+        publish.args(["hq", "publish", text(&file), "--token-file", text(&token)]);
+        publish.args(["--to", &format!("http://127.0.0.1:{HQ_PORT}")]);
+        checked(publish);
     }
 
     /// Opens an invitation; gives its code.
@@ -268,7 +297,8 @@ impl Store {
         join.args(["join", text(&folder), "--code", &code]);
         join.args(["--lane-name", &format!("Lane {number}")]);
         checked(join);
-        self.lanes.push(Lane::start(host, number, folder).await);
+        self.lanes
+            .push(Lane::start(host, number, folder, &[]).await);
     }
 
     /// Waits until every lane reaches every other and they agree.
@@ -350,7 +380,7 @@ impl Store {
         println!("{} receipts, each counted once", receipts.len());
     }
 
-    fn assert_verified(&self) {
+    pub fn assert_verified(&self) {
         let hq = self.folder.path().join("hq");
         let mut arguments = vec!["verify", "--json", "--hq", text(&hq)];
         arguments.extend(self.lanes.iter().map(|lane| text(&lane.folder)));
@@ -362,7 +392,7 @@ impl Store {
     }
 
     /// The receipts of all lanes in the journals that a lane holds, sorted.
-    fn journalled(&self, lane: &Lane) -> Vec<String> {
+    pub fn journalled(&self, lane: &Lane) -> Vec<String> {
         let out = lane.folder.with_extension("jsonl");
         lanemesh(&["export", text(&lane.folder), "--out", text(&out)]);
         let journal = std::fs::read_to_string(out).expect("the export is text");

@@ -136,12 +136,24 @@ impl Lane {
         self.client.status().await.expect("the lane answers")
     }
 
+    /// Tries again where the lane's hint says so: on a busy machine a right may come late.
     pub async fn try_do(&self, command: sale::Command) -> Result<Done, Problem> {
-        let request = CommandRequest { id: None, command };
-        self.client
-            .command(&request)
-            .await
-            .expect("the lane answers")
+        let (request, started) = (CommandRequest { id: None, command }, Instant::now());
+        loop {
+            match self
+                .client
+                .command(&request)
+                .await
+                .expect("the lane answers")
+            {
+                Err(Problem::Refused {
+                    refusal: sale::Refusal::NotConfirmed { .. },
+                    ..
+                }) if started.elapsed() < LIMIT => {}
+                answer => return answer,
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
     }
 
     pub async fn done(&self, command: sale::Command) -> Done {

@@ -42,7 +42,10 @@ fn a_sale_put_aside_on_one_lane_goes_on_another() {
         assert!(second.try_do(scan(slip)).await.is_err());
         let resumed = second.done(scan(&barcode)).await;
         let expected = |event: &Event| matches!(event, Event::Resumed { open: o, .. } if o == open);
-        assert!(resumed.events.iter().all(expected), "{resumed:?}");
+        assert!(
+            matches!(&resumed.events[..], [first, Event::RightsHeld { .. }] if expected(first)),
+            "{resumed:?}"
+        );
         second.pay().await;
         second.wait_shared().await;
         first.wait_applied(second).await;

@@ -228,6 +228,8 @@ fn a_lane_takes_and_answers_what_it_describes() {
             "/v1/reports/z/1",
             "/v1/reports/day",
             "/v1/slips",
+            "/v1/open-sales",
+            "/v1/rights",
             &format!("/v1/slips/{slip}"),
             "/v1/printer",
             "/v1/stock",

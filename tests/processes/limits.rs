@@ -1,10 +1,10 @@
 //! Promotions that are given only so often, at several registers of one store.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use sale::{Command, Event, Receipt, UsedUp, WhyUsedUp};
 
-use crate::common::{Lane, Store, plain_items, run, run_json, runtime, scan, text};
+use crate::common::{LIMIT, Lane, Store, plain_items, run, run_json, runtime, scan, text};
 
 /// How many of the door-buster there are in the store.
 const IN_STORE: u32 = 6;
@@ -79,6 +79,13 @@ async fn bust(lane: &Lane, goods: &Goods) -> u32 {
     given(&pay(lane).await, "first")
 }
 
+async fn busts_at_last(lane: &Lane, goods: &Goods) {
+    let started = Instant::now();
+    while bust(lane, goods).await == 0 {
+        assert!(started.elapsed() < LIMIT, "the door-buster is never given");
+    }
+}
+
 /// Sells to the customer what is given once; gives its receipt, and whether it was.
 async fn sell_once(lane: &Lane, goods: &Goods) -> (Receipt, u32) {
     lane.done(Command::SetCustomer {
@@ -103,26 +110,14 @@ fn a_door_buster_is_given_at_all_registers_together_as_often_as_it_says() {
         for lane in &store.lanes {
             lane.sign_in().await;
         }
-        // One after the other: exactly.
-        let mut in_all = 0;
-        for turn in 0..4 {
-            in_all += bust(&store.lanes[turn % 3], &goods).await;
+        // All at the same moment, until it is gone: a lane whose share comes late sells at the usual price.
+        let (mut in_all, started) = (0, Instant::now());
+        while in_all < IN_STORE && started.elapsed() < LIMIT {
+            let sold = store.lanes.iter().map(|lane| bust(lane, &goods));
+            in_all += futures::future::join_all(sold).await.iter().sum::<u32>();
             store.settle().await;
         }
-        assert_eq!(in_all, 4);
-        // Sales that are paid at the same moment do not know of each other: each of the other two lanes
-        // may give what is left once more.
-        let scanned = store.lanes.iter().map(|lane| lane.scan(&goods.limited));
-        futures::future::join_all(scanned).await;
-        let paid = store.lanes.iter().map(pay);
-        let paid = futures::future::join_all(paid).await;
-        in_all += paid.iter().map(|r| given(r, "first")).sum::<u32>();
-        store.settle().await;
-        let most = IN_STORE + 2;
-        assert!(
-            (IN_STORE..=most).contains(&in_all),
-            "{in_all} of {IN_STORE}"
-        );
+        assert_eq!(in_all, IN_STORE);
         for lane in &store.lanes {
             lane.scan(&goods.limited).await;
             let why: Vec<WhyUsedUp> = used_up(lane).await.iter().map(|u| u.why).collect();
@@ -168,12 +163,12 @@ fn a_customer_has_it_once_at_whichever_register_and_again_once_it_came_back() {
 }
 
 #[test]
-fn a_register_that_is_cut_off_gives_none_of_what_is_limited_in_the_store() {
+fn a_register_that_is_cut_off_gives_no_more_than_its_share() {
     runtime().block_on(async {
         let mut store = Store::start(3, false).await;
         let goods = Goods::on_sale(&store).await;
         store.lanes[2].sign_in().await;
-        assert_eq!(bust(&store.lanes[2], &goods).await, 1);
+        busts_at_last(&store.lanes[2], &goods).await;
         store.settle().await;
         store.lanes[0].stop();
         store.lanes[1].stop();
@@ -184,6 +179,11 @@ fn a_register_that_is_cut_off_gives_none_of_what_is_limited_in_the_store() {
             .await;
         // It still counts on what it heard half a second ago.
         tokio::time::sleep(NOTICED_AFTER).await;
+        let mut share = 0;
+        while bust(alone, &goods).await == 1 {
+            share += 1;
+        }
+        assert!(share < IN_STORE / 2, "it was granted {share} of {IN_STORE}");
         alone.scan(&goods.limited).await;
         let words: Vec<String> = used_up(alone)
             .await
@@ -201,7 +201,7 @@ fn a_register_that_is_cut_off_gives_none_of_what_is_limited_in_the_store() {
         }
         store.wait_together().await;
         store.settle().await;
-        assert_eq!(bust(&store.lanes[2], &goods).await, 1);
+        busts_at_last(&store.lanes[2], &goods).await;
         store.settle().await;
         store.assert_verified();
     });

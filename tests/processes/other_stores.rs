@@ -6,7 +6,8 @@ use api::{Done, Problem};
 use sale::{Command, Event, Receipt, Refusal};
 use serde_json::Value;
 
-use crate::common::{LIMIT, Lane, Store, plain_items, runtime, scan};
+use crate::common::{LIMIT, Lane, Store, plain_items, runtime, scan, text};
+use crate::publications::office;
 
 fn back(receipt: &str, pieces: i64) -> Command {
     Command::Return {
@@ -142,5 +143,122 @@ fn two_stores_that_take_the_same_goods_back_at_once_do_not_both_pay() {
             assert!(started.elapsed() < LIMIT, "{problem:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
+    });
+}
+
+/// Carries out commands in the words of `testkit`, separated by ` / `.
+async fn does(lane: &Lane, commands: &str) -> Result<Done, Refusal> {
+    let mut last = None;
+    for words in commands.split(" / ") {
+        match lane.try_do(testkit::words::command(words)).await {
+            Ok(done) => last = Some(done),
+            Err(Problem::Refused { refusal, .. }) => return Err(refusal),
+            Err(other) => panic!("{other:?}"),
+        }
+    }
+    Ok(last.expect("there is a command"))
+}
+
+/// The same until the balance has come from the other store.
+async fn does_at_last(lane: &Lane, commands: &str) -> Done {
+    let started = Instant::now();
+    loop {
+        match does(lane, commands).await {
+            Ok(done) => return done,
+            Err(refusal) => assert!(started.elapsed() < LIMIT, "{commands}: {refusal}"),
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
+
+#[test]
+fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
+    runtime().block_on(async {
+        let mut store = Store::start(1, true).await;
+        let other = store.branch().await;
+        let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+        let files = [
+            (
+                "items.csv",
+                "item_id,description,department,price,tax\nkettle,Kettle,Household,10.00,none\n",
+            ),
+            ("customers.csv", "customer_id,name,tier\n900,Grace,basic\n"),
+        ];
+        for (name, content) in files {
+            let file = store.folder.path().join(name);
+            std::fs::write(&file, content).expect("a file");
+            assert_eq!(office(&store, &["publish", text(&file)]).0, 0);
+        }
+        for lane in [home, branch] {
+            lane.sign_in().await;
+            lane.wait("it has the customer", |status| status.hq.published == 2)
+                .await;
+        }
+        let sales =
+            "sell 20160 no GC-1 / cash / scan kettle x 30 / customer 900 / coupon LANTERN:7 / cash";
+        does(home, sales).await.expect("they are sold");
+        // A number that both stores gave out by themselves is not one customer.
+        does(home, "scan kettle x 20 / customer 500002 / cash")
+            .await
+            .expect("it is sold");
+        wait_shipped(home).await;
+
+        does(branch, "scan kettle x 4")
+            .await
+            .expect("it is scanned");
+        does_at_last(branch, "with gift-card GC-1 10.00").await;
+        does(branch, "cash / scan kettle / customer 900")
+            .await
+            .expect("it is scanned");
+        does_at_last(branch, "with points 1.00").await;
+        let refusal = does(branch, "cash / scan kettle / customer 500002 / with points")
+            .await
+            .unwrap_err();
+        assert!(
+            matches!(refusal, Refusal::PointsTooFew { points: 0, .. }),
+            "{refusal:?}"
+        );
+        // Head office may answer after the scan, and before the payment.
+        let scanned = does(branch, "scan kettle x 3 / coupon LANTERN:7").await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let refusal = match scanned {
+            Ok(_) => does(branch, "cash").await.unwrap_err(),
+            Err(refusal) => refusal,
+        };
+        assert!(
+            matches!(refusal, Refusal::CouponElsewhere { .. }),
+            "{refusal:?}"
+        );
+        does(branch, "void sale").await.expect("it is voided");
+        wait_shipped(branch).await;
+
+        // What is left goes back, and is spent there without head office, and nowhere else.
+        does(home, "scan kettle x 4").await.expect("it is scanned");
+        does_at_last(home, "with gift-card GC-1 5.00").await;
+        if let Some((office, _)) = &mut store.hq {
+            office.kill();
+        }
+        let home = &store.lanes[0];
+        let paid = receipt(
+            does(home, "with gift-card GC-1 / cash")
+                .await
+                .expect("the card is here"),
+        );
+        assert_eq!(paid.tenders[1].amount().minor(), 1000);
+        assert!(
+            does(home, "scan kettle / customer 900 / with points")
+                .await
+                .is_err()
+        );
+        let refusal = does(branch, "scan kettle / with gift-card GC-1")
+            .await
+            .unwrap_err();
+        assert!(
+            matches!(refusal, Refusal::BalanceElsewhere { .. }),
+            "{refusal:?}"
+        );
+        does(branch, "customer 900 / with points / cash")
+            .await
+            .expect("the points are here");
     });
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::common::{Lane, Store, run_json, runtime, stop, text};
 
 /// Runs a command of head office's.
-fn office(store: &Store, arguments: &[&str]) -> (i32, Value) {
+pub fn office(store: &Store, arguments: &[&str]) -> (i32, Value) {
     let (_, url) = store.hq.as_ref().expect("a head office");
     let token = store.hq_folder().join("hq-token");
     let place = ["--to", url, "--token-file", text(&token)];
@@ -61,6 +61,16 @@ fn what_head_office_publishes_is_in_force_at_every_lane() {
         let folder = store.lanes[1].folder.clone();
         store.lanes[1] = Lane::start(&folder).await;
         assert_eq!(price_behind(&store.lanes[1], 3).await, 260);
+
+        let file = store.folder.path().join("cheaper.csv");
+        std::fs::write(&file, "item_id,price\nnew-jam,1.00\n").expect("a file of prices");
+        let (code, preview) = office(&store, &["publish", text(&file), "--dry-run"]);
+        let summary = &preview["files"][0]["summary"];
+        assert_eq!(
+            (code, &summary["changes"]),
+            (0, &serde_json::json!({ "price": 1 })),
+            "{preview}"
+        );
 
         let (code, listed) = office(&store, &["publications"]);
         assert_eq!(code, 0, "{listed}");

@@ -82,6 +82,10 @@ pub enum Purpose {
         has_customer: bool,
     },
     RefundOtherwise,
+    /// What the other lanes cannot confirm.
+    AtRisk {
+        command: Box<Command>,
+    },
     LeaveCard,
     OpenDrawer,
     AssignDrawer,
@@ -353,6 +357,7 @@ impl Purpose {
             Purpose::ConfirmDate => "do-confirm-date",
             Purpose::ForeignCash { .. } => "do-foreign-cash",
             Purpose::PriceWith => "do-price-with",
+            Purpose::AtRisk { .. } => "ask-at-risk",
             Purpose::RefundOtherwise => "do-refund-otherwise",
             Purpose::LeaveCard => "do-leave-card",
             Purpose::OpenDrawer => "do-open-drawer",
@@ -496,6 +501,7 @@ impl Purpose {
                 vec![currency, f.number("ask-amount")]
             }
             Purpose::PriceWith => vec![f.named("ask-tender", PRICED_TENDERS)],
+            Purpose::AtRisk { .. } => vec![f.reason(&["why-checked", "why-asked", "why-other"])],
             Purpose::RefundOtherwise => vec![f.reason(&["why-no-card", "why-asked", "why-other"])],
             Purpose::LeaveCard => vec![f.reason(&["why-terminal-silent", "why-slip", "why-other"])],
             Purpose::OpenDrawer => vec![f.number("ask-float")],
@@ -694,6 +700,10 @@ impl Purpose {
             }
             Purpose::PriceWith => Command::Quote {
                 tender: some(values, 0),
+            },
+            Purpose::AtRisk { command } => Command::AtRisk {
+                command: command.clone(),
+                reason: number(),
             },
             Purpose::RefundOtherwise => Command::RefundOtherwise { reason: number() },
             Purpose::LeaveCard => Command::LeaveCard { reason: number() },

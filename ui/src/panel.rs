@@ -56,6 +56,7 @@ pub enum ListOf {
     },
     Customers,
     Slips,
+    OpenSales,
     Goods,
     Purchases,
     Approvals,
@@ -72,6 +73,7 @@ impl ListOf {
             ListOf::Items { .. } => "do-find",
             ListOf::Customers => "do-customer",
             ListOf::Goods => "do-import",
+            ListOf::OpenSales => "do-take-over",
             ListOf::Slips => "do-hold-list",
             ListOf::Purchases => "do-purchases",
             ListOf::Approvals => "do-approvals",
@@ -130,6 +132,7 @@ pub enum Pick {
     Sell(String),
     Customer(CustomerId),
     Slip(String),
+    OpenSale(api::OpenAt),
     Receipt(String),
     Approve {
         id: String,

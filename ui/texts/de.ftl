@@ -157,6 +157,7 @@ ask-piece = Scannen, was der Kunde wählt
 ask-calibrate = Bankkarte anlegen und den Rahmen gleich breit machen.
 optional = (Enter lässt es aus)
 ask-decision = Was wurde getan?
+ask-at-risk = Risiko übernehmen
 decided-in-order = Geprüft, in Ordnung
 decided-put-right = Berichtigt
 decided-written-off = Abgeschrieben
@@ -189,6 +190,7 @@ why-customer-asks = Kunde will vergessen werden
 why-no-card = Karte gibt es nicht mehr
 why-terminal-silent = Terminal antwortet nicht
 why-slip = Kunde hat einen Beleg
+why-checked = Von Hand geprüft
 
 ## Choices
 
@@ -402,7 +404,9 @@ first-code = Der Code einer anderen Kasse: Mehr, Tag, Kasse hinzufügen
 first-lane = Wie heißt diese Kasse?
 first-wait = Einen Moment …
 do-import = Waren aus einer Datei
+do-take-over = Verkauf übernehmen
 told-imported = Artikel übernommen: { $count }
+told-no-open-sales = Keine andere Kasse hat einen offenen Verkauf.
 goods-again = Erneut suchen
 goods-where = Eine CSV-Datei auf einem USB-Stick oder in Downloads
 goods-say-columns = Spalten mit Name und Preis antippen
@@ -427,3 +431,7 @@ country-ch = Schweiz
 country-fr = Frankreich
 country-es = Spanien
 country-mx = Mexiko
+
+sale-at-work = Läuft
+sale-stranded = Kasse nicht erreichbar
+sale-paid = { $amount } bezahlt

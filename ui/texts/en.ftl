@@ -157,6 +157,7 @@ ask-piece = Scan what the customer chooses
 ask-calibrate = Hold a bank card here and make the frame as wide.
 optional = (Enter leaves it out)
 ask-decision = What was done about it?
+ask-at-risk = Take the risk
 decided-in-order = Checked, in order
 decided-put-right = Put right
 decided-written-off = Written off
@@ -189,6 +190,7 @@ why-customer-asks = The customer asks to be forgotten
 why-no-card = Card is gone
 why-terminal-silent = The terminal says nothing
 why-slip = The customer has a slip
+why-checked = Checked by hand
 
 ## Choices
 
@@ -402,7 +404,9 @@ first-code = The code that another register shows: More, Day, Add a register
 first-lane = What is this register called?
 first-wait = One moment …
 do-import = Goods from a file
+do-take-over = Take over a sale
 told-imported = Items imported: { $count }
+told-no-open-sales = No other lane has an open sale.
 goods-again = Look again
 goods-where = A CSV file, on a USB stick or in Downloads
 goods-say-columns = Touch the columns with name and price
@@ -427,3 +431,7 @@ country-ch = Switzerland
 country-fr = France
 country-es = Spain
 country-mx = Mexico
+
+sale-at-work = In progress
+sale-stranded = Lane not reachable
+sale-paid = { $amount } paid

@@ -157,6 +157,7 @@ ask-piece = Escanee lo que elige el cliente
 ask-calibrate = Ponga aquí una tarjeta bancaria y ajuste el marco.
 optional = (Intro para omitir)
 ask-decision = ¿Qué se hizo?
+ask-at-risk = Asumir el riesgo
 decided-in-order = Revisado, en orden
 decided-put-right = Corregido
 decided-written-off = Dado por perdido
@@ -189,6 +190,7 @@ why-customer-asks = Lo pide el cliente
 why-no-card = La tarjeta ya no existe
 why-terminal-silent = El terminal no responde
 why-slip = El cliente tiene recibo
+why-checked = Comprobado a mano
 
 ## Choices
 
@@ -402,7 +404,9 @@ first-code = El código de otra caja: Más, Día, Añadir una caja
 first-lane = ¿Cómo se llama esta caja?
 first-wait = Un momento …
 do-import = Artículos de un archivo
+do-take-over = Retomar una venta
 told-imported = Artículos importados: { $count }
+told-no-open-sales = Ninguna otra caja tiene una venta abierta.
 goods-again = Buscar de nuevo
 goods-where = Un archivo CSV, en una memoria USB o en Descargas
 goods-say-columns = Toque las columnas de nombre y precio
@@ -427,3 +431,7 @@ country-ch = Suiza
 country-fr = Francia
 country-es = España
 country-mx = México
+
+sale-at-work = En curso
+sale-stranded = La caja no responde
+sale-paid = { $amount } pagados

@@ -157,6 +157,7 @@ ask-piece = Scannez le choix du client
 ask-calibrate = Posez une carte bancaire ici et ajustez le cadre.
 optional = (Entrée pour passer)
 ask-decision = Qu'a-t-on fait ?
+ask-at-risk = Prendre le risque
 decided-in-order = Vérifié, en ordre
 decided-put-right = Corrigé
 decided-written-off = Passé en perte
@@ -189,6 +190,7 @@ why-customer-asks = Le client le demande
 why-no-card = Carte disparue
 why-terminal-silent = Terminal muet
 why-slip = Le client a un reçu
+why-checked = Vérifié à la main
 
 ## Choices
 
@@ -402,7 +404,9 @@ first-code = Le code d'une autre caisse : Plus, Journée, Ajouter une caisse
 first-lane = Comment s'appelle cette caisse ?
 first-wait = Un instant …
 do-import = Articles d’un fichier
+do-take-over = Reprendre une vente
 told-imported = Articles importés : { $count }
+told-no-open-sales = Aucune autre caisse n'a de vente ouverte.
 goods-again = Chercher encore
 goods-where = Un fichier CSV, sur une clé USB ou dans Téléchargements
 goods-say-columns = Touchez les colonnes du nom et du prix
@@ -427,3 +431,7 @@ country-ch = Suisse
 country-fr = France
 country-es = Espagne
 country-mx = Mexique
+
+sale-at-work = En cours
+sale-stranded = Caisse injoignable
+sale-paid = { $amount } payés

@@ -11,8 +11,9 @@ mod view;
 pub use address::{API_FILE, ApiAddress, TOKEN_FILE};
 pub use lane::{Answer, CommandRequest, Done, LanePort, Problem, Ticket, Update};
 pub use query::{
-    CustomerFound, CustomerKnown, FirstGoods, FirstRun, GoodsImport, ItemFound, LineLeft, Paper,
-    PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft, price_with_unit,
+    CustomerFound, CustomerKnown, FirstGoods, FirstRun, GoodsImport, ItemFound, LineLeft, OpenAt,
+    Paper, PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft,
+    price_with_unit,
 };
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
 pub use view::LaneView;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use catalog::{Customer, CustomerField, CustomerId, EmployeeId, Language};
 use money::{Money, Unit};
 use sale::{
-    ApprovalAsked, BusinessDay, Command, DocumentKind, LocalTime, Pin, PriceCheck,
+    ApprovalAsked, BusinessDay, CartId, Command, DocumentKind, LocalTime, Pin, PriceCheck,
     PromotionVerdict, Receipt,
 };
 use schemars::JsonSchema;
@@ -37,8 +37,10 @@ pub enum Query {
     Receipt {
         receipt: String,
     },
-    /// Sales that are put aside and were not taken up.
+    /// Sales that are put aside and were not taken up, and those open at lanes that cannot be reached.
     Slips,
+    /// The open sales of all other lanes.
+    OpenSales,
     /// What a gift card holds.
     GiftCard {
         number: String,
@@ -129,7 +131,7 @@ pub enum Query {
 
 impl Query {
     /// The names of all queries.
-    pub const NAMES: [&str; 25] = [
+    pub const NAMES: [&str; 26] = [
         "items",
         "tiles",
         "customers",
@@ -137,6 +139,7 @@ impl Query {
         "purchases",
         "receipt",
         "slips",
+        "open-sales",
         "gift-card",
         "price",
         "why",
@@ -167,6 +170,7 @@ impl Query {
             Query::Purchases { .. } => "purchases",
             Query::Receipt { .. } => "receipt",
             Query::Slips => "slips",
+            Query::OpenSales => "open-sales",
             Query::GiftCard { .. } => "gift-card",
             Query::Price { .. } => "price",
             Query::Why => "why",
@@ -461,6 +465,18 @@ pub struct SlipFound {
     /// The name of its first goods, to know it by.
     pub first: Option<String>,
     pub opened_at: LocalTime,
+    /// Set for a sale that is open at another lane, and has no slip.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub open_at: Option<OpenAt>,
+}
+
+/// Where a sale is open; `lane` and `cart` are what the command `take-over` needs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OpenAt {
+    pub lane: u32,
+    pub cart: CartId,
+    pub lane_name: String,
+    pub is_reachable: bool,
 }
 
 impl SlipFound {
@@ -480,6 +496,7 @@ impl SlipFound {
                 .next()
                 .map(|line| line.description.clone()),
             opened_at: cart.opened_at,
+            open_at: None,
         }
     }
 }

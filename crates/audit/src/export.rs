@@ -1,4 +1,4 @@
-//! `lanemesh export`: what is in a lane's journal, its copies of other lanes' included: every entry
+//! `lanemesh export`: all that a lane holds of the store's journals, as copies or applied: every entry
 //! as JSON lines, or receipts, sales that were put aside or given up and drawer work as a table (CSV) or as
 //! ARTS POSLog.
 //!
@@ -72,7 +72,14 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     let numbers = numbers(&args.dir, &identity);
     let journal = OfflineJournal::open(&args.dir)
         .context("there is no journal to export, as in a lane that has never run")?;
-    let mut lanes: Vec<LaneId> = journal.heads()?.into_keys().collect();
+    let state = OfflineState::open(&args.dir)
+        .inspect_err(|error| eprintln!("Receipts of other lanes may be missing: {error}"))
+        .ok();
+    let mut lanes: Vec<LaneId> = journal
+        .heads()?
+        .into_keys()
+        .chain(numbers.keys().copied())
+        .collect();
     if let Some(wanted) = &args.lane {
         let lane = lane_named(wanted, &numbers)?;
         lanes.retain(|held| *held == lane);
@@ -80,8 +87,10 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     // Lanes of which only copies are known come last.
     lanes.sort_by_key(|lane| (numbers.get(lane).copied().unwrap_or(u32::MAX), *lane));
 
+    lanes.dedup();
     let entries = Entries {
         journal: &journal,
+        state: state.as_ref(),
         lanes: &lanes,
         numbers: &numbers,
     };
@@ -380,6 +389,7 @@ fn write_whole(
 /// The entries to export.
 struct Entries<'a> {
     journal: &'a OfflineJournal,
+    state: Option<&'a OfflineState>,
     lanes: &'a [LaneId],
     numbers: &'a Numbers,
 }
@@ -400,6 +410,42 @@ impl Entries<'_> {
                 next = last.seq + 1;
                 for entry in &page {
                     each(entry, self.numbers.get(lane).copied())?;
+                }
+            }
+            self.applied(*lane, next, |entry| {
+                each(entry, self.numbers.get(lane).copied())
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Hands over what the store has applied of a lane from `next` on. A lane that is gone sends no more copies.
+    fn applied(
+        &self,
+        lane: LaneId,
+        mut next: Seq,
+        mut each: impl FnMut(&Entry) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let Some(state) = self.state else {
+            return Ok(());
+        };
+        let store = StoreView::new(state.tables());
+        let (end, mut after) = (
+            store.lane(lane)?.map_or(0, |record| record.head.next_seq),
+            0,
+        );
+        while next < end {
+            let page = store.entries_after(after, PAGE_ENTRIES)?;
+            after = page
+                .last()
+                .with_context(|| {
+                    format!("entry {next} of lane {lane} is missing: run `lanemesh verify`")
+                })?
+                .0;
+            for (_, entry) in &page {
+                if (entry.lane, entry.seq) == (lane, next) {
+                    each(entry)?;
+                    next += 1;
                 }
             }
         }

@@ -9,6 +9,7 @@ mod card_data;
 mod code;
 mod coupon;
 mod customer;
+mod cut_off;
 mod gs1;
 mod import;
 mod item;
@@ -28,6 +29,7 @@ pub use coupon::{Least, Purchase, PurchaseRule, Purchases};
 pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
 };
+pub use cut_off::{CutOffPolicy, CutOffRule, RightKind};
 pub use i18n::Language;
 pub use import::{
     ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, MapPin, Merger,
@@ -44,7 +46,7 @@ pub use restrictions::{GoodsFilter, SalesBan};
 pub use scan::{CodeRules, CouponCode, Marks, ScannedCode, ScannedItem};
 pub use scanner::{completed_codes, possible_lots, retyped_codes};
 pub use settings::{
-    ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth, Settings,
-    TaxRounding, UnreceiptedReturns, plain_brand,
+    ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth,
+    PriceConflictRule, Settings, TaxRounding, UnreceiptedReturns, plain_brand,
 };
 pub use tender_rule::TenderRule;

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::mail::MailServer;
-use crate::{EmbeddedLayout, Language, Role, RoleLimits, SalesBan, TenderRule};
+use crate::{CutOffPolicy, EmbeddedLayout, Language, Role, RoleLimits, SalesBan, TenderRule};
 
 /// The settings of a store. What is left out has its default: `false`, 0 or empty, unless another one is named.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -112,6 +112,11 @@ pub struct Settings {
     /// What cards may pay while the acquirer cannot be reached.
     #[serde(skip_serializing_if = "OfflineCards::is_default")]
     pub offline_cards: OfflineCards,
+    /// What a lane may spend while it cannot ask the others.
+    #[serde(skip_serializing_if = "CutOffPolicy::is_default")]
+    pub cut_off: CutOffPolicy,
+    /// Which price stands if a manager changed it while head office's change was on its way.
+    pub price_conflicts: PriceConflictRule,
     /// What loyalty points are worth.
     #[serde(skip_serializing_if = "PointsWorth::is_default")]
     pub points: PointsWorth,
@@ -440,6 +445,8 @@ impl Default for Settings {
             tips: false,
             tenders: BTreeMap::new(),
             offline_cards: OfflineCards::default(),
+            cut_off: CutOffPolicy::default(),
+            price_conflicts: PriceConflictRule::default(),
             points: PointsWorth::default(),
             account_limit_minor: None,
             part_returns: PartReturns::Prorated,
@@ -558,6 +565,10 @@ pub enum Permission {
     Train,
     /// Going on without a card payment whose outcome is unknown.
     LeaveCard,
+    /// Taking over the open sale of another lane.
+    TakeOver,
+    /// Spending something scarce while the other lanes cannot be asked.
+    TakeRisk,
 }
 
 impl Permission {
@@ -569,6 +580,7 @@ impl Permission {
             | Permission::VoidSale
             | Permission::Suspend
             | Permission::Resume
+            | Permission::TakeOver
             | Permission::OpenDrawer
             | Permission::EditCustomer
             | Permission::ReturnEmpties
@@ -594,6 +606,7 @@ impl Permission {
             Permission::CloseDay
             | Permission::CloseStore
             | Permission::SetClock
+            | Permission::TakeRisk
             | Permission::ReportZ
             | Permission::ReturnUnreceipted
             | Permission::RefundOtherwise
@@ -602,6 +615,16 @@ impl Permission {
             | Permission::AdjustStock => Role::Manager,
         }
     }
+}
+
+/// Which of two prices stands. A manager is told in either case.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum PriceConflictRule {
+    /// The one that was set later.
+    #[default]
+    Newest,
+    HeadOffice,
 }
 
 #[cfg(test)]

@@ -149,6 +149,8 @@ fn everything_else_a_terminal_is_asked() {
 
 fn asked(number: u64, work: CardWork) -> CardAsk {
     CardAsk {
+        inherited: None,
+        route: None,
         number,
         cart: CartId {
             lane: LaneId([1; 16]),
@@ -260,6 +262,7 @@ fn stored(terminal: &Terminal, number: u64) -> CardStored {
             tender: 1,
         },
         card: CardPaid {
+            route: None,
             number,
             terminal: "POI-1".to_owned(),
             approval: *approval,

@@ -15,8 +15,8 @@ use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     CardAnswer, CardAsk, CardOpen, CardStored, CardWork, CartPhase, Command, Context, Event,
-    LaneId, LocalRights, LocalTime, NoOtherLanes, PayWith, Pin, Receipt, Refusal, Register,
-    StoreId, Tender, Undecided, card_answered, card_charged, decide, evolve,
+    LaneId, LocalTime, NoOtherLanes, PayWith, Pin, Receipt, Refusal, Register, Rights, StoreId,
+    Tender, Undecided, card_answered, card_charged, decide, evolve,
 };
 use testkit::sums::assert_balances;
 
@@ -158,7 +158,7 @@ impl Till {
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,
-            rights: &LocalRights,
+            rights: Rights::SOLE,
             terminal: Some("POI-1"),
             keyed_hash: &|_| 0,
             pin_matches: &|employee, pin| employee.pin_hash == pin.0,

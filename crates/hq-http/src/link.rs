@@ -10,11 +10,11 @@ use async_trait::async_trait;
 use ledger::StoreId;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, RequestBuilder, Response, StatusCode, Url};
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use wire::{
-    HoldReturn, HqAck, HqBatch, HqFound, HqNext, HqPublication, HqReceipt, MESSAGE_BYTES_MAX,
-    ReturnHeld,
+    HoldReturn, HqAck, HqBatch, HqFound, HqNext, HqPublication, HqReceipt, HqRights,
+    HqRightsRequest, MESSAGE_BYTES_MAX, ReturnHeld,
 };
 
 use sync::{HqLink, HqLinkError};
@@ -88,13 +88,33 @@ impl HttpHqLink {
         joined.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
-    async fn ask_about_receipts<T: DeserializeOwned>(
-        &self,
-        request: RequestBuilder,
-    ) -> Result<T, HqLinkError> {
+    async fn ask<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, HqLinkError> {
         let asked = request.bearer_auth(&self.token).send().await;
         let answer = asked.map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
         self.read(answer, MESSAGE_BYTES_MAX).await
+    }
+
+    async fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        message: &impl Serialize,
+    ) -> Result<T, HqLinkError> {
+        let body =
+            wire::encode(message).map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        let request = self.client.post(self.url(path)?);
+        self.ask(request.header(CONTENT_TYPE, "application/cbor").body(body))
+            .await
+    }
+
+    /// The first publication for a store behind number `after`, without saying that the store has taken anything.
+    pub async fn history(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqLinkError> {
+        let url = self.url(&format!("v1/stores/{store}/history?after={after}"))?;
+        let next: HqNext = self.ask(self.client.get(url)).await?;
+        Ok(next.publication)
     }
 
     /// What an answer of at most `bytes_max` bytes says.
@@ -157,15 +177,13 @@ impl HqLink for HttpHqLink {
         after: u64,
     ) -> Result<Option<HqPublication>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/publications?after={after}"))?;
-        let asked = self.client.get(url).bearer_auth(&self.token).send().await;
-        let answer = asked.map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
-        let next: HqNext = self.read(answer, MESSAGE_BYTES_MAX).await?;
+        let next: HqNext = self.ask(self.client.get(url)).await?;
         Ok(next.publication)
     }
 
     async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/receipts/{code}"))?;
-        let found: HqFound = self.ask_about_receipts(self.client.get(url)).await?;
+        let found: HqFound = self.ask(self.client.get(url)).await?;
         Ok(found.receipt.map(|receipt| *receipt))
     }
 
@@ -174,11 +192,17 @@ impl HqLink for HttpHqLink {
         store: StoreId,
         keep: HoldReturn,
     ) -> Result<ReturnHeld, HqLinkError> {
-        let url = self.url(&format!("v1/stores/{store}/returns"))?;
-        let body = wire::encode(&keep).map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        let request = self.client.post(url);
-        let request = request.header(CONTENT_TYPE, "application/cbor").body(body);
-        self.ask_about_receipts(request).await
+        self.post(&format!("v1/stores/{store}/returns"), &keep)
+            .await
+    }
+
+    async fn rights(
+        &self,
+        store: StoreId,
+        request: HqRightsRequest,
+    ) -> Result<HqRights, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/rights"), &request)
+            .await
     }
 }
 

@@ -9,7 +9,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use axum::Router;
 use axum::body::Bytes;
 use axum::extract::rejection::{BytesRejection, QueryRejection};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
@@ -18,6 +17,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Json, Response};
 use axum::routing::{get, post};
+use axum::{Extension, Router};
 use hq::{ENTRIES_PAGE_MAX, HqError, HqStore, OpenedBooks, SqliteStore, TotalsFilter};
 use ledger::{LaneId, StoreId};
 use providers::{DiskError, SharedDisk, WorkerEnd};
@@ -26,9 +26,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storage::{FileDisk, SetAside, StorageError};
 use tokio::net::TcpListener;
-use tokio::sync::oneshot;
+use tokio::sync::{broadcast, oneshot};
 use tokio::task::JoinHandle;
-use wire::{HoldReturn, HqBatch, HqFound, HqNext, HqPublish, MESSAGE_BYTES_MAX};
+use wire::{HoldReturn, HqBatch, HqFound, HqNext, HqPublish, HqRightsRequest, MESSAGE_BYTES_MAX};
 
 use crate::token::{self, Token};
 
@@ -37,6 +37,12 @@ const REQUEST_MAX: Duration = Duration::from_secs(30);
 
 /// How long requests that are under way may go on once head office is told to stop.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
+
+/// How long a store's question for transfers is kept open while there are none: less than the store waits.
+const EXCHANGE_OPEN_FOR: Duration = Duration::from_secs(8);
+
+/// Names a store that has something to give or take; `None` when head office stops.
+type Bell = broadcast::Sender<Option<StoreId>>;
 
 /// The largest number of a publication that a store may name: what it names is believed, and the next
 /// one is numbered above it.
@@ -126,12 +132,14 @@ pub async fn serve(config: HqConfig) -> Result<RunningHq, ServeError> {
         address: config.listen,
         reason: error.to_string(),
     })?;
-    let router = router(Arc::new(store), Token::new(&token));
+    let bell = Bell::new(1024);
+    let router = router(Arc::new(store), Token::new(&token)).layer(Extension(bell.clone()));
     let (stop, stopped) = oneshot::channel::<()>();
     let server = tokio::spawn(async move {
         let served = axum::serve(listener, router).with_graceful_shutdown(async move {
             // A dropped sender means that nobody holds this head office any more.
             let _ = stopped.await;
+            let _ = bell.send(None);
         });
         if let Err(error) = served.await {
             tracing::error!("head office has ended: {error}");
@@ -168,6 +176,8 @@ fn router(store: Arc<dyn HqStore>, token: Token) -> Router {
         .route("/v1/stores/{store}/publications", get(published))
         .route("/v1/stores/{store}/receipts/{code}", get(receipt))
         .route("/v1/stores/{store}/returns", post(hold_return))
+        .route("/v1/stores/{store}/rights", post(rights))
+        .route("/v1/stores/{store}/history", get(history))
         .route("/v1/publications", post(publish).get(publications))
         .route("/v1/stores", get(stores))
         .route("/v1/totals", get(totals))
@@ -310,6 +320,61 @@ async fn hold_return(
         ))
     })?;
     cbor(&hq.hold_return(store, keep, now_ms()).await?)
+}
+
+/// A store that asks for transfers is answered as soon as there is one.
+async fn rights(
+    State(hq): Hq,
+    Extension(bell): Extension<Bell>,
+    Path(store): Path<String>,
+    body: Result<Bytes, BytesRejection>,
+) -> Result<Response, Problem> {
+    let store: StoreId = id(&store)?;
+    let body = body.map_err(|rejection| unreadable_body(&rejection))?;
+    let request: HqRightsRequest = wire::decode(&body).map_err(|error| {
+        Problem::bad(format!(
+            "The question cannot be read ({error}). If this store runs a newer release, upgrade head office."
+        ))
+    })?;
+    let (waits, mut rung) = (
+        matches!(request, HqRightsRequest::Exchange { .. }),
+        bell.subscribe(),
+    );
+    let (answer, concerned) = hq.rights(store, request, now_ms()).await?;
+    for other in concerned {
+        let _ = bell.send(Some(other));
+    }
+    if !waits || answer.has_transfers() {
+        return cbor(&answer);
+    }
+    let until = tokio::time::Instant::now() + EXCHANGE_OPEN_FOR;
+    loop {
+        match tokio::time::timeout_at(until, rung.recv()).await {
+            Err(_) | Ok(Ok(None)) => return cbor(&answer),
+            Ok(Ok(Some(other))) if other != store => continue,
+            Ok(_) => {}
+        }
+        let again = HqRightsRequest::Exchange {
+            given: Vec::new(),
+            taken: Vec::new(),
+        };
+        let (answer, _) = hq.rights(store, again, now_ms()).await?;
+        if answer.has_transfers() {
+            return cbor(&answer);
+        }
+    }
+}
+
+/// What a store was sent, for a preview of what comes next.
+async fn history(
+    State(hq): Hq,
+    Path(store): Path<String>,
+    query: Result<Query<PublishedQuery>, QueryRejection>,
+) -> Result<Response, Problem> {
+    let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
+    let after = query.after.min(PUBLICATION_NUMBER_MAX);
+    let publication = hq.publication_after(id(&store)?, after).await?;
+    cbor(&HqNext { publication })
 }
 
 async fn publications(State(hq): Hq) -> Result<Response, Problem> {

@@ -152,6 +152,7 @@ async fn head_office_is_asked_for_what_comes_next() {
         assert_eq!(uri.query(), Some("after=4"));
         let publication = HqPublication {
             number: 7,
+            at_ms: 0,
             author: "Ada".to_owned(),
             records: Vec::new(),
         };

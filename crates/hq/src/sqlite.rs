@@ -7,6 +7,7 @@
 mod publish;
 mod read;
 mod receipts;
+mod rights;
 mod take;
 
 use async_trait::async_trait;
@@ -18,7 +19,10 @@ use storage::{
     transact,
 };
 use tokio::sync::{mpsc, oneshot};
-use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, ReturnHeld};
+use wire::{
+    HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, HqRights, HqRightsRequest,
+    ReturnHeld,
+};
 
 use crate::{
     HeldEntries, HqError, HqStore, Publications, SetAsideEntry, StoreSummary, TotalRow,
@@ -134,6 +138,33 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             milli INTEGER NOT NULL,
             kept_ms INTEGER NOT NULL,
             PRIMARY KEY (store, cart, receipt, line)
+        ) STRICT, WITHOUT ROWID;
+        -- The stores that have ever had a part of a gift card or of somebody's points.
+        CREATE TABLE holder (
+            balance TEXT NOT NULL,
+            store BLOB NOT NULL,
+            PRIMARY KEY (balance, store)
+        ) STRICT, WITHOUT ROWID;
+        CREATE TABLE transfer (
+            balance TEXT NOT NULL,
+            taker BLOB NOT NULL,
+            giver BLOB NOT NULL,
+            -- When the taker asked; 0 once the giver has answered.
+            wanted_ms INTEGER NOT NULL,
+            -- All that was ever given, and how much of that has arrived.
+            total INTEGER NOT NULL,
+            taken INTEGER NOT NULL,
+            PRIMARY KEY (balance, taker, giver)
+        ) STRICT, WITHOUT ROWID;
+        CREATE INDEX to_give ON transfer (giver) WHERE wanted_ms > 0;
+        CREATE INDEX to_take ON transfer (taker) WHERE total > taken;
+        -- Single-use coupons that a store has used, or asked to be kept for it.
+        CREATE TABLE coupon (
+            code TEXT NOT NULL,
+            store BLOB NOT NULL,
+            receipt TEXT,
+            kept_ms INTEGER NOT NULL,
+            PRIMARY KEY (code, store)
         ) STRICT, WITHOUT ROWID",
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 1_000,
@@ -302,6 +333,25 @@ impl HqStore for SqliteStore {
         now_ms: u64,
     ) -> Result<ReturnHeld, HqError> {
         self.write(move |connection| receipts::hold_return(connection, store, &keep, now_ms))
+            .await
+    }
+
+    async fn rights(
+        &self,
+        store: StoreId,
+        request: HqRightsRequest,
+        now_ms: u64,
+    ) -> Result<(HqRights, Vec<StoreId>), HqError> {
+        self.write(move |connection| rights::answer(connection, store, &request, now_ms))
+            .await
+    }
+
+    async fn publication_after(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqError> {
+        self.write(move |connection| publish::next(connection, store, after))
             .await
     }
 

@@ -4,7 +4,10 @@ use async_trait::async_trait;
 use ledger::{DayTotal, Entry, EntryHash, LaneId, Seq, StoreId};
 use sale::BusinessDay;
 use serde::{Deserialize, Serialize};
-use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, ReturnHeld};
+use wire::{
+    HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, HqRights, HqRightsRequest,
+    ReturnHeld,
+};
 
 use crate::{HqError, hex};
 
@@ -61,6 +64,20 @@ pub trait HqStore: Send + Sync + 'static {
         keep: HoldReturn,
         now_ms: u64,
     ) -> Result<ReturnHeld, HqError>;
+    /// Answers a store about gift cards, points and coupons, and names the stores that now have something to give
+    /// or take. `now_ms` is head office's wall clock, Unix milliseconds.
+    async fn rights(
+        &self,
+        store: StoreId,
+        request: HqRightsRequest,
+        now_ms: u64,
+    ) -> Result<(HqRights, Vec<StoreId>), HqError>;
+    /// Like [`HqStore::published`], for somebody who only looks.
+    async fn publication_after(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqError>;
     /// The newest publications, oldest first, at most [`PUBLICATIONS_LISTED_MAX`]; and what each store
     /// has taken.
     async fn publications(&self) -> Result<Publications, HqError>;

@@ -79,6 +79,7 @@ fn unavailable(error: &dyn std::fmt::Display) -> Problem {
 async fn keep(lane: &Lane, by: &EmployeeId, employee: Employee) -> Result<(), Problem> {
     let record = Record::Employee(employee);
     let command = Proposal::Reference {
+        at_ms: lane.providers().clock.wall_ms(),
         author: by.to_string(),
         records: vec![record],
     };

@@ -288,7 +288,12 @@ async fn change(
         true => (rows, Ok(Outcome::Done)),
         false => (
             rows,
-            lane.commit(&Proposal::Reference { author, records }).await,
+            lane.commit(&Proposal::Reference {
+                author,
+                at_ms: lane.providers().clock.wall_ms(),
+                records,
+            })
+            .await,
         ),
     }
 }

@@ -29,6 +29,7 @@ const OFF_MS_MAX: i64 = 14 * 24 * HOUR_MS;
 const ASLEEP_MS_MAX: i64 = 20 * HOUR_MS;
 /// How long a witness's word counts.
 const HEARD_MS_MAX: i64 = 60_000;
+const REPORT_WITHIN: Duration = Duration::from_secs(5);
 /// How many of the journal's last entries are searched for a time.
 const ENTRIES_MAX: usize = 1000;
 
@@ -233,6 +234,15 @@ impl LaneClock {
         self.state().set(signed(unix_ms), Source::Person);
     }
 
+    /// The fact that others, or a person, have corrected the machine's clock, if they have.
+    fn correction(&self) -> Option<Fact> {
+        let state = self.state();
+        (state.offset_ms != 0 && state.source != Source::Guess).then(|| Fact::ClockCorrected {
+            machine_ms: state.machine_ms.unsigned_abs(),
+            now_ms: state.now_ms().unsigned_abs(),
+        })
+    }
+
     /// What a person should know about the clock.
     pub fn warning(&self, language: catalog::Language) -> Option<String> {
         let phrase = match self.is_in_doubt() {
@@ -241,6 +251,21 @@ impl LaneClock {
             false => return None,
         };
         Some(phrase.said(language).to_owned())
+    }
+}
+
+/// Journals the first correction of this process, so that the store has the machine's clock looked at.
+pub(crate) async fn report(core: crate::Core, register: crate::register::RegisterHandle) {
+    loop {
+        core.clock.sleep(REPORT_WITHIN).await;
+        if let Some(fact) = core.time.correction()
+            && register
+                .write(vec![fact])
+                .await
+                .is_none_or(|written| written.is_ok())
+        {
+            return;
+        }
     }
 }
 

@@ -38,7 +38,9 @@ impl GuessLimit {
 pub fn presents_number(command: &Command) -> bool {
     match command {
         Command::Scan { code, .. } => sale::is_bearer_code(code),
-        Command::Approved { command, .. } => presents_number(command),
+        Command::Approved { command, .. } | Command::AtRisk { command, .. } => {
+            presents_number(command)
+        }
         Command::Tender {
             with: PayWith::GiftCard { .. },
             ..

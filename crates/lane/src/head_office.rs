@@ -1,5 +1,6 @@
 //! What goes to head office and comes from it.
 
+pub mod chain_rights;
 pub mod committed;
 pub mod hq_receipts;
 pub mod vet;
@@ -24,6 +25,8 @@ pub fn start(
 ) -> Option<watch::Receiver<ShipStatus>> {
     let link = parts.hq.clone()?;
     tasks.run(compare_clocks(core.clone(), link.clone()));
+    tasks.run(register.sources.chain.clone().probe());
+    tasks.run(register.sources.chain.clone().exchange());
     let committed = CommittedHere {
         register: register.clone(),
         state: core.state.clone(),

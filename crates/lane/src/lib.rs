@@ -64,7 +64,6 @@ use cluster::invitation;
 use cluster::propose::Proposer;
 use cluster::rpc_client::RpcClient;
 use cluster::run_registry::RunRegistry;
-use head_office::hq_receipts::HqReceiptCache;
 use peripherals::Peripherals;
 use register::approvals::Approvals;
 use register::{RegisterHandle, prices, search};
@@ -145,7 +144,6 @@ struct Shared {
     prices: prices::PriceQueries,
     items: search::ItemSearch,
     approvals: Arc<Approvals>,
-    hq_receipts: Arc<HqReceiptCache>,
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
@@ -210,6 +208,7 @@ impl Lane {
             && matches!(
                 refusal,
                 Refusal::UnknownGiftCard { .. }
+                    | Refusal::BalanceElsewhere { .. }
                     | Refusal::UnknownCredit { .. }
                     | Refusal::NotGenuine
             )
@@ -220,14 +219,26 @@ impl Lane {
     }
 
     /// The balance of a gift card that someone presents. Unknown numbers count as guesses.
-    pub fn gift_card_balance(&self, number: &str) -> Result<Option<money::Money>, Problem> {
+    pub async fn gift_card_balance(&self, number: &str) -> Result<Option<money::Money>, Problem> {
         let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
         guesses
             .check(now)
             .map_err(|refusal| self.refusal(refusal))?;
-        let balance = self.gift_card(number).map_err(replies::unavailable)?;
+        let here = || self.gift_card(number).map_err(replies::unavailable);
+        let is_empty =
+            |balance: Option<money::Money>| balance.is_none_or(|holds| holds.minor() <= 0);
+        let (chain, card) = (
+            &self.shared.register.sources.chain,
+            sale::Scarce::GiftCard(number.to_owned()),
+        );
+        chain.fetch(card.clone(), is_empty(here()?)).await;
+        let balance = here()?;
         if balance.is_none() {
             guesses.miss(now);
+        }
+        if is_empty(balance) && chain.is_elsewhere(&card) {
+            let what = card.name().said(self.language());
+            return Err(self.refusal(Refusal::BalanceElsewhere { what }));
         }
         Ok(balance)
     }
@@ -267,11 +278,9 @@ impl Lane {
         &self,
         ask: impl FnOnce(&LaneQueries<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        let Shared {
-            core, hq_receipts, ..
-        } = &*self.shared;
+        let Shared { core, register, .. } = &*self.shared;
         let answer = core.tentative.read(|tables| {
-            let queries = LaneQueries::new(tables, core, hq_receipts);
+            let queries = LaneQueries::new(tables, &register.sources);
             let answer = ask(&queries)?;
             queries.store.check()?;
             Ok::<_, TableError>(answer)

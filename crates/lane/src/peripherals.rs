@@ -66,7 +66,9 @@ pub fn start(
         tasks.run(elsewhere.clone().follow());
     }
     if let Some(terminal) = parts.terminal.clone() {
-        tasks.run(CardTerminalActor::new(core.clone(), terminal, register.clone()).run());
+        tasks.run(
+            CardTerminalActor::new(core.clone(), terminal, register.clone(), copies.watch()).run(),
+        );
     }
     let mail = parts.mailer.clone().and_then(|mailer| {
         let queue = MailQueue::open(core.clone())

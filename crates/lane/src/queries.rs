@@ -5,48 +5,35 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use catalog::{CustomerId, ItemId};
-use consensus::RaftStatus;
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
-use providers::{PeerId, SharedNetwork};
+use providers::PeerId;
 use sale::{
-    BusinessDay, Cart, CartId, LaneAtClose, PromotionUses, PurchaseHistory, SoldReceipt,
-    StoreQueries,
+    BusinessDay, Cart, CartId, LaneAtClose, OpenSale, PromotionUses, PurchaseHistory, Scarce,
+    SoldReceipt, StoreQueries,
 };
 
-use crate::Core;
-use crate::head_office::hq_receipts::HqReceiptCache;
-use crate::register::rights::LaneRights;
+use crate::register::needs::NeedSources;
 use crate::tentative::LaneTables;
 
 /// What could not be read is told by [`StoreView::check`] of its store.
 pub struct LaneQueries<'a> {
     pub store: StoreView<'a>,
     tables: &'a LaneTables<'a>,
-    lane: LaneId,
-    network: SharedNetwork,
-    time: Arc<crate::clock::LaneClock>,
-    hq_receipts: Arc<HqReceiptCache>,
+    sources: Arc<NeedSources>,
 }
 
 impl<'a> LaneQueries<'a> {
-    pub(super) fn new(
-        tables: &'a LaneTables<'a>,
-        core: &Core,
-        hq_receipts: &Arc<HqReceiptCache>,
-    ) -> LaneQueries<'a> {
+    pub(super) fn new(tables: &'a LaneTables<'a>, sources: &Arc<NeedSources>) -> LaneQueries<'a> {
         LaneQueries {
             store: StoreView::new(tables),
             tables,
-            lane: core.identity.lane,
-            network: core.network.clone(),
-            time: core.time.clone(),
-            hq_receipts: hq_receipts.clone(),
+            sources: sources.clone(),
         }
     }
 
-    /// What this lane may spend of what is scarce, by what is asked for here.
-    pub(super) fn rights(&self, raft: &RaftStatus) -> LaneRights<'a> {
-        LaneRights::new(raft, self.tables)
+    /// Whether the answers so far may lack entries that have reached this lane.
+    pub fn is_behind(&self) -> bool {
+        self.tables.is_behind()
     }
 
     /// Receipts of a business day that the store has not applied yet.
@@ -64,27 +51,77 @@ fn add_up(sums: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
 }
 
 impl StoreQueries for LaneQueries<'_> {
+    fn supply(&self, what: &Scarce) -> i64 {
+        StoreQueries::supply(&self.store, what)
+    }
+
+    fn is_chain_wide(&self, what: &Scarce) -> bool {
+        self.sources.chain.has_head_office()
+            && (matches!(what, Scarce::Coupon(_))
+                || self
+                    .store
+                    .noted(self.store.chain_name(what))
+                    .flatten()
+                    .is_some())
+    }
+
+    fn is_elsewhere(&self, what: &Scarce) -> bool {
+        self.sources.chain.is_elsewhere(what)
+    }
+
+    fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {
+        self.store.ordered(item)
+    }
+
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        self.sources
+            .core
+            .journal
+            .heads()
+            .into_iter()
+            .map(|(lane, head)| (lane, head.next_seq))
+            .collect()
+    }
+
+    fn open_sale(&self, lane: u32) -> Option<OpenSale> {
+        self.store
+            .open_sale(lane)
+            .filter(|open| open.from.lane != self.sources.core.identity.lane)
+    }
+
+    fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
+        self.store.taken_over_by(cart)
+    }
+
+    fn is_card_shared(&self, ask: &sale::CardAsk) -> bool {
+        StoreQueries::is_card_shared(&self.store, ask)
+    }
+
     fn doubts_date(&self) -> bool {
-        self.time.is_in_doubt()
+        self.sources.core.time.is_in_doubt()
     }
 
     fn unshared_receipts(&self) -> u64 {
-        let receipts = self.tables.unshared_receipts(|lane, _| lane == self.lane);
+        let receipts = self
+            .tables
+            .unshared_receipts(|lane, _| lane == self.sources.core.identity.lane);
         self.store.noted(receipts).unwrap_or(0)
     }
 
     fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
-        let connected = self.network.connected();
+        let connected = self.sources.core.network.connected();
         // All that a lane sold which was closed in good order is known.
         let is_known = |lane: &LaneRecord| {
-            lane.lane == self.lane || lane.closed || connected.contains(&PeerId(lane.peer.clone()))
+            lane.lane == self.sources.core.identity.lane
+                || lane.closed
+                || connected.contains(&PeerId(lane.peer.clone()))
         };
         let lanes = self.store.lanes_at_close(day, is_known);
         self.store.noted(lanes).unwrap_or_default()
     }
 
     fn receipt(&self, name: &str) -> Option<SoldReceipt> {
-        let told = self.hq_receipts.told(name);
+        let told = self.sources.hq_receipts.told(name);
         let elsewhere = told.as_ref().map(|told| told.receipt.clone());
         let sold = self.store.sold_receipt(name, elsewhere);
         let mut sold = self.store.noted(sold).flatten()?;
@@ -96,11 +133,11 @@ impl StoreQueries for LaneQueries<'_> {
     }
 
     fn is_unanswered(&self, receipt: &str) -> bool {
-        self.hq_receipts.is_unanswered(receipt)
+        self.sources.hq_receipts.is_unanswered(receipt)
     }
 
     fn kept_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
-        self.hq_receipts.kept_milli(cart, receipt, line)
+        self.sources.hq_receipts.kept_milli(cart, receipt, line)
     }
 
     fn suspended(&self, slip: &str) -> Option<Cart> {

@@ -30,16 +30,17 @@ use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Seq, StoreId, StoreV
 use money::Money;
 use promotions::Hint;
 use providers::DiskError;
-use sale::{Event, Pin, Register, Totals, UsedUp, evolve};
+use sale::{CardAnswer, Event, Pin, Register, Totals, UsedUp, evolve};
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
-use crate::Core;
 use crate::cluster::heartbeat::MembershipFault;
 use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
 use crate::replication::flush_signal::FlushSignal;
+use crate::replication::journal_mirror::CopyWatch;
 use crate::store_time::StoreTime;
+use crate::{CardTerminal, Core};
 use answered::Answered;
 use decide::{Decision, Moment, unreadable};
 use handle::{Carry, RegisterRequest, Reply, Request};
@@ -89,8 +90,8 @@ pub struct RegisterParts {
     pub flush_signal: FlushSignal,
     /// What is wrong with this lane's place in the store.
     pub trouble: watch::Receiver<Option<MembershipFault>>,
-    /// The name of the card terminal at this lane, where there is one.
-    pub terminal: Option<String>,
+    pub terminal: Option<Arc<dyn CardTerminal>>,
+    pub copies: CopyWatch,
     /// Whether the store can agree now, and this lane gets what it agrees on.
     pub raft: watch::Receiver<RaftStatus>,
     pub sources: Arc<NeedSources>,
@@ -261,8 +262,12 @@ impl Task {
         if self.fence().is_some() {
             return;
         }
-        let closed = self.seal(Fact::LaneClosed);
-        if let Err(error) = self.parts.core.journal.append(vec![closed]).await {
+        let shares = self.parts.sources.rights.wallet().empty();
+        let returned = (!shares.is_empty()).then_some(Fact::SharesReturned { shares });
+        if let Err(error) = self
+            .write(returned.into_iter().chain([Fact::LaneClosed]).collect())
+            .await
+        {
             tracing::warn!(%error, "closing could not be journalled");
         }
     }
@@ -341,6 +346,24 @@ impl Task {
             return;
         }
         self.stopped = None;
+        let is_approval = |event: &Event| {
+            matches!(
+                event,
+                Event::CardAnswered {
+                    answer: CardAnswer::Approved { .. },
+                    late: false,
+                    ..
+                }
+            )
+        };
+        if decided
+            .iter()
+            .flat_map(|one| &one.done.events)
+            .any(is_approval)
+        {
+            // Nobody hears of a charge that would be lost with this lane.
+            self.parts.copies.has(self.now.head.next_seq - 1).await;
+        }
         match priced {
             Ok(priced) => self.priced = priced,
             Err(error) => tracing::error!(%error, "the cart cannot be priced for the screen"),
@@ -417,6 +440,13 @@ impl Task {
             if let Event::Completed { receipt, .. } = event {
                 let at = receipt.priced_at;
                 let _ = self.receipts.send(ReceiptMark { seq, at });
+                self.parts.flush_signal.flush(seq);
+            }
+            // Other lanes may be waiting for the sale, or for what it held.
+            if matches!(
+                event,
+                Event::Suspended { .. } | Event::Resumed { .. } | Event::CartVoided { .. }
+            ) {
                 self.parts.flush_signal.flush(seq);
             }
             if let Event::DateConfirmed { at, .. } = event {

@@ -1,5 +1,6 @@
 //! The way of journal entries: as copies to every sibling in reach, and into the store's log.
 
+pub mod absent_lanes;
 pub mod batch;
 pub mod flush_signal;
 pub mod fork_rescue;
@@ -38,5 +39,6 @@ pub fn start(
         register: register.clone(),
     };
     tasks.run(branches.follow());
+    tasks.run(absent_lanes::report(core.clone()));
     agreed_seen
 }

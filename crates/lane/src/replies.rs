@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use api::{
-    CustomerFound, CustomerKnown, ItemFound, Paper, Problem, PurchaseSummary, Query, QueryReply,
-    ReceiptFound, SlipFound,
+    CustomerFound, CustomerKnown, ItemFound, OpenAt, Paper, Problem, PurchaseSummary, Query,
+    QueryReply, ReceiptFound, SlipFound,
 };
 use catalog::{
     BookVersion, CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference,
@@ -47,7 +47,8 @@ impl Lane {
                 )))
             }
             Query::Slips => self.slips(),
-            Query::GiftCard { number } => match self.gift_card_balance(&number)? {
+            Query::OpenSales => reply(self.open_sales(), QueryReply::Slips),
+            Query::GiftCard { number } => match self.gift_card_balance(&number).await? {
                 Some(holds) => Ok(QueryReply::GiftCard { number, holds }),
                 None => Err(self.refusal(Refusal::UnknownGiftCard { number })),
             },
@@ -124,7 +125,40 @@ impl Lane {
         let page = self.query(|queries| queries.store.put_aside_after(None, ROWS_MAX));
         let page = page.map_err(unavailable)?.into_iter();
         let found = page.map(|(slip, cart)| SlipFound::of(slip, &cart));
-        Ok(QueryReply::Slips(found.collect()))
+        let mut stranded = self.open_sales().map_err(unavailable)?;
+        stranded.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
+        Ok(QueryReply::Slips(
+            stranded.into_iter().chain(found).collect(),
+        ))
+    }
+
+    /// The open sales of other lanes, first of those that cannot be reached.
+    pub fn open_sales(&self) -> Result<Vec<SlipFound>, LaneError> {
+        let core = &self.shared.core;
+        self.query(|queries| {
+            let mut found = Vec::new();
+            for lane in queries
+                .store
+                .lanes()?
+                .into_iter()
+                .filter(|lane| lane.lane != core.identity.lane)
+            {
+                if let Some(open) = queries.store.open_sale_of(&lane)? {
+                    let at = OpenAt {
+                        lane: lane.number,
+                        cart: open.cart.id,
+                        is_reachable: core.reaches(&lane),
+                        lane_name: lane.name,
+                    };
+                    found.push(SlipFound {
+                        open_at: Some(at),
+                        ..SlipFound::of(String::new(), &open.cart)
+                    });
+                }
+            }
+            found.sort_by_key(|sale| sale.open_at.as_ref().map(|at| at.is_reachable));
+            Ok(found)
+        })
     }
 
     async fn purchases(&self, customer: &CustomerId) -> Result<QueryReply, Problem> {
@@ -228,6 +262,7 @@ impl Lane {
         let department = (!is_known).then_some(Record::Department(other));
         let records = department.into_iter().chain([Record::Item(item)]);
         let change = ledger::Proposal::Reference {
+            at_ms: self.shared.core.clock.wall_ms(),
             author: cashier.employee.0,
             records: records.collect(),
         };
@@ -244,7 +279,7 @@ impl Lane {
         }
     }
 
-    fn language(&self) -> catalog::Language {
+    pub(crate) fn language(&self) -> catalog::Language {
         self.shared.view.borrow().language
     }
 

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use crate::clock::{LaneClock, last_time_ms};
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::{self, Duties};
-use crate::head_office::{self, hq_receipts::HqReceiptCache};
+use crate::head_office::{self, chain_rights::ChainRights, hq_receipts::HqReceiptCache};
 use crate::peripherals::cards::CardTerminal;
 use crate::peripherals::print::ReceiptPrinter;
 use crate::peripherals::signing::Signer;
@@ -25,6 +25,7 @@ use crate::peripherals::{self, Peripherals};
 use crate::register::approvals::Approvals;
 use crate::register::needs::{NeedSources, Scale};
 use crate::register::prices::PriceQueries;
+use crate::register::rights::RightsClient;
 use crate::register::search::ItemSearch;
 use crate::register::{self, PinCheck, RegisterParts};
 use crate::replication::flush_signal::FlushSignal;
@@ -116,8 +117,7 @@ impl Lane {
         let copies = JournalMirror::new(&core, flush_signal.clone());
         let (closing, closing_seen) = watch::channel(false);
         let (trouble, trouble_seen) = watch::channel(None);
-        let (store, lane, hq) = (core.identity.store, core.identity.lane, parts.hq.clone());
-        let hq_receipts = HqReceiptCache::new(store, lane, hq, core.clock.clone());
+        let sources = sources(&core, &parts);
         let register_parts = RegisterParts {
             raft: core.consensus.status(),
             core: core.clone(),
@@ -126,11 +126,9 @@ impl Lane {
             closing: closing_seen,
             flush_signal: flush_signal.clone(),
             trouble: trouble_seen,
-            terminal: parts.terminal.as_ref().map(|t| t.name().to_owned()),
-            sources: Arc::new(NeedSources {
-                hq_receipts: hq_receipts.clone(),
-                scale: parts.scale.clone(),
-            }),
+            terminal: parts.terminal.clone(),
+            copies: copies.watch(),
+            sources: sources.clone(),
         };
         let begun = register::start(register_parts, &parts.release, parts.supports).await?;
         let register = begun.handle.clone();
@@ -138,6 +136,8 @@ impl Lane {
         let mut tasks = Tasks::default();
         let approvals = Approvals::new(core.clone(), register.clone());
         tasks.run(approvals.clone().run());
+        tasks.run(sources.rights.clone().run(register.clone()));
+        tasks.run(crate::clock::report(core.clone(), register.clone()));
         let peripherals = peripherals::start(&core, &parts, &register, &copies, &mut tasks);
         let duties = Duties {
             started: begun.head,
@@ -160,7 +160,6 @@ impl Lane {
                 prices: PriceQueries::default(),
                 items: ItemSearch::default(),
                 approvals,
-                hq_receipts,
                 peripherals,
                 view,
                 guesses: Default::default(),
@@ -252,4 +251,16 @@ fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneEr
         true => Err(LaneError::Outdated { supports, store }),
         false => Ok(()),
     }
+}
+
+fn sources(core: &Core, parts: &LaneParts) -> Arc<NeedSources> {
+    let Identity { store, lane, .. } = *core.identity;
+    let rights = RightsClient::new(core.clone());
+    Arc::new(NeedSources {
+        core: core.clone(),
+        chain: ChainRights::new(core.clone(), parts.hq.clone(), rights.clone()),
+        rights,
+        hq_receipts: HqReceiptCache::new(store, lane, parts.hq.clone(), core.clock.clone()),
+        scale: parts.scale.clone(),
+    })
 }

@@ -7,7 +7,7 @@
 //! what was not taken yet. When the applied state has moved, the few entries that are still pending are taken
 //! anew over it. Where many are, as at a lane that was alone for hours, a worker does that, and what was taken
 //! before answers until then: nobody waits for thousands of entries. Meanwhile the lane knows less than the
-//! store has agreed on, and has the rights of one that is cut off (see [`crate::register::rights`]).
+//! store has agreed on, which is safe: what is scarce is granted by the store.
 
 use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};

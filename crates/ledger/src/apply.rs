@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, btree_map};
 
 use catalog::{BookVersion, Item, ItemCode, ItemId, PriceSince, Recall, Record, Settings};
 use i18n::exception;
-use sale::{Event, LaneId, Receipt, StockMove};
+use sale::{Event, LaneId, Receipt};
 
+use crate::publish::changed_key;
 use crate::store::{
-    BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, carried_key, counter, day_key, encode,
-    lot_key, row,
+    BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, carried_key, counter, day_key, encode, row,
 };
 use crate::{
     DayTotal, Entry, EntryError, Epoch, ExceptionKind, Fact, Hashed, InvitationRecord, LaneRecord,
@@ -63,25 +63,23 @@ impl Rules<'_, '_> {
                 peer,
                 supports,
             } => {
-                let record = StoreRecord {
-                    store: *store,
-                    name: name.clone(),
-                    epoch: Epoch::FIRST.number,
-                    epoch_mark: Epoch::FIRST.mark,
-                    cluster_version: *supports,
-                };
-                self.put(Table::Meta, STORE, &record)?;
+                self.create(*store, name, *supports)?;
                 self.admit(*lane, lane_name, peer, FOUNDER_NODE, 0)
             }
             Proposal::Ingest { entries } => self.ingest(entries),
-            Proposal::Reference { records, .. } => self.reference(records),
+            Proposal::Reference {
+                author,
+                at_ms,
+                records,
+            } => self.reference((author, *at_ms), records),
             Proposal::Publish {
                 number,
                 after,
                 records,
                 left_out,
+                at_ms,
                 ..
-            } => self.publish((*number, *after), records, left_out),
+            } => self.publish((*number, *after), *at_ms, records, left_out),
             Proposal::Invite {
                 invitation,
                 code_hash,
@@ -111,9 +109,32 @@ impl Rules<'_, '_> {
                 by,
                 now_ms,
             } => self.recover(*epoch, *keeper, by, *now_ms),
+            Proposal::Claim {
+                lane,
+                entries,
+                wants,
+            } => self.ingest(entries).and_then(|_| self.claim(*lane, wants)),
+            Proposal::Transfer { take, give } => self.transfer(take, give),
+            Proposal::Away { lane, next_seq } => self.away(*lane, *next_seq),
             Proposal::Settle { number, settlement } => self.settle(*number, settlement),
             Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
         }
+    }
+
+    fn create(
+        &mut self,
+        store: sale::StoreId,
+        name: &str,
+        cluster_version: u16,
+    ) -> Result<(), TableError> {
+        let record = StoreRecord {
+            store,
+            name: name.to_owned(),
+            epoch: Epoch::FIRST.number,
+            epoch_mark: Epoch::FIRST.mark,
+            cluster_version,
+        };
+        self.put(Table::Meta, STORE, &record)
     }
 
     fn invite(
@@ -187,6 +208,7 @@ impl Rules<'_, '_> {
             match entry.check_follows(store.store, &lane.head) {
                 Ok(head) => {
                     lane.head = head;
+                    self.no_longer_stranded(entry.lane, entry)?;
                     self.take(entry, lane)?;
                 }
                 Err(error) => self.refuse_entry(entry, &error)?,
@@ -199,6 +221,7 @@ impl Rules<'_, '_> {
                 self.put(Table::Lane, &id.0, &lane)?;
             }
         }
+        self.judge_suspicions()?;
         Ok(Outcome::Ingested { next })
     }
 
@@ -242,6 +265,8 @@ impl Rules<'_, '_> {
                     }
                     Fact::LaneClosed => lane.closed = true,
                     Fact::Register { .. }
+                    | Fact::ClockCorrected { .. }
+                    | Fact::SharesReturned { .. }
                     | Fact::Audit { .. }
                     | Fact::SellingResumed { .. }
                     | Fact::CarriedOver { .. } => {}
@@ -258,41 +283,39 @@ impl Rules<'_, '_> {
 
     fn fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<(), TableError> {
         match fact {
-            Fact::Register {
-                event: Event::Completed { receipt, .. },
-                ..
-            } => {
-                self.sold(entry, receipt)?;
-                self.receipt(entry, global, receipt)
-            }
+            Fact::Register { event, .. } => self.event(entry, global, event),
             Fact::CarriedOver { entry: original } => self.carried_over(entry, original),
-            Fact::Register { .. }
-            | Fact::LaneStarted { .. }
-            | Fact::LaneClosed
-            | Fact::Audit { .. }
-            | Fact::SellingResumed { .. } => Ok(()),
-        }?;
-        match fact {
-            Fact::Register { event, .. } => {
-                if let Event::StockMoved { .. } = event {
-                    self.move_stock(&event.stock_moves())?;
-                }
-                if let Event::Signing { what, .. } = event {
-                    self.signed(global, what)?;
-                }
-                if let Event::SignInFailed { employee, at } = event {
-                    self.wrong_pin(entry, employee, *at)?;
-                }
-                self.card(entry, event)?;
-                self.customers(entry, event)?;
-                self.day(entry, event)
+            Fact::ClockCorrected { machine_ms, now_ms } => {
+                self.clock_wrong(entry, *machine_ms, *now_ms)
             }
+            Fact::SharesReturned { shares } => self.shares_returned(entry.lane, shares),
             Fact::LaneStarted { .. }
             | Fact::LaneClosed
             | Fact::Audit { .. }
-            | Fact::SellingResumed { .. }
-            | Fact::CarriedOver { .. } => Ok(()),
+            | Fact::SellingResumed { .. } => Ok(()),
         }
+    }
+
+    fn event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
+        match event {
+            Event::Completed { receipt, .. } => {
+                self.sold(entry, receipt)?;
+                self.receipt(entry, global, receipt)?;
+                self.check_offers(entry, receipt)?;
+                self.count_pieces(entry, receipt)?;
+            }
+            Event::StockMoved { item, .. } => {
+                self.forget_last_piece(item)?;
+                self.move_stock(&event.stock_moves())?;
+            }
+            Event::Signing { what, .. } => self.signed(global, what)?,
+            Event::SignInFailed { employee, at } => self.wrong_pin(entry, employee, *at)?,
+            _ => {}
+        }
+        self.card(entry, event)?;
+        self.customers(entry, event)?;
+        self.day(entry, event)?;
+        self.follow_sale(entry, global, event)
     }
 
     /// Puts a receipt that a copy of a lane's disk gave out before a person, once, however many lanes
@@ -342,39 +365,17 @@ impl Rules<'_, '_> {
         }
         let skipped = usize::from(planted::is("stock-skips-a-line"));
         for line in receipt.lines.iter().skip(skipped) {
-            self.move_stock(&line.stock_moves())?;
+            self.sell_stock(entry, receipt, line)?;
         }
         Ok(())
     }
 
-    /// Adds to what is in stock. Only damaged lines reach the bounds, and stock that far off needs
-    /// counting anyway.
-    fn move_stock(&mut self, moves: &[StockMove<'_>]) -> Result<(), TableError> {
-        let after = |stock: Option<i64>, milli: i128| {
-            let left = i128::from(stock.unwrap_or(0)).saturating_add(milli);
-            let left = left.clamp(i128::from(i64::MIN), i128::from(i64::MAX));
-            i64::try_from(left).expect("clamped to its bounds")
-        };
-        for moved in moves {
-            let key = moved.item.0.as_bytes();
-            let left = after(row(self.tables, Table::Stock, key)?, moved.milli);
-            self.put(Table::Stock, key, &left)?;
-            if let Some(lot) = moved.lot {
-                let key = lot_key(moved.item, lot);
-                match after(row(self.tables, Table::Lot, &key)?, moved.milli) {
-                    0 => self.tables.set(Table::Lot, &key, None)?,
-                    left => self.put(Table::Lot, &key, &left)?,
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn reference(&mut self, records: &[Record]) -> Result<Outcome, TableError> {
+    fn reference(&mut self, by: (&str, u64), records: &[Record]) -> Result<Outcome, TableError> {
         if let Some(reason) = self.mixed_currencies(records)? {
             return refused(reason);
         }
         let version = BookVersion(self.count(BOOK)?);
+        self.put(Table::Meta, &changed_key(version), &by)?;
         // New items are counted once for all: an import has hundreds in one change.
         let mut new_items = 0;
         for record in records {
@@ -401,7 +402,7 @@ impl Rules<'_, '_> {
             Record::Employee(e) => self.put(Table::Employee, e.id.0.as_bytes(), e),
             Record::Customer(customer) => self.customer(customer),
             Record::Promotions(text) => self.promotions(text, version),
-            Record::Stock { item, milli } => self.put(Table::Stock, item.0.as_bytes(), milli),
+            Record::Stock { item, milli } => self.import_stock(item, *milli),
             // A lane merges these before it proposes, because reading them depends on the release.
             Record::Row(_) | Record::SomeSettings(_) => Ok(()),
             Record::Recall(recall) => self.recall(recall),

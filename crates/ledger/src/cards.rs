@@ -37,7 +37,8 @@ impl Rules<'_, '_> {
                 late: true,
                 ..
             } => {
-                let Some(found) = found(ask, answer) else {
+                let is_shared = crate::StoreView::new(self.tables).is_card_shared(ask)?;
+                let Some(found) = found(ask, answer, is_shared) else {
                     return Ok(());
                 };
                 let answered = exception::CardAnswered {
@@ -118,7 +119,7 @@ fn unpaid(stored: &CardStored, answer: &CardAnswer) -> Option<Note> {
 }
 
 /// What a request was for, whose outcome was not known.
-fn asked(ask: &CardAsk) -> Note {
+pub(crate) fn asked(ask: &CardAsk) -> Note {
     match &ask.work {
         CardWork::Pay { amount, tip: None } => exception::MaybeCharged { amount }.note(),
         CardWork::Pay {
@@ -134,10 +135,11 @@ fn asked(ask: &CardAsk) -> Note {
 }
 
 /// Its outcome, and what is left to do.
-fn found(ask: &CardAsk, answer: &CardAnswer) -> Option<Note> {
+fn found(ask: &CardAsk, answer: &CardAnswer, is_shared: bool) -> Option<Note> {
     let done = exception::CARD_DONE.note();
     Some(match (&ask.work, answer) {
         (_, CardAnswer::Doubtful { .. }) => return None,
+        (_, CardAnswer::Approved { .. }) if is_shared => done.and(exception::CARD_SHARED.note()),
         (CardWork::Pay { .. }, CardAnswer::Approved { .. }) => {
             done.and(exception::CHARGE_NOT_COUNTED.note())
         }

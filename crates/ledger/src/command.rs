@@ -8,7 +8,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Credential, CredentialHolder, Entry, Epoch, InvitationId, LeftWhy, Run, Seq, Settlement,
+    Credential, CredentialHolder, Entry, Epoch, Grant, InvitationId, LeftWhy, Run, Seq, Settlement,
+    Transfer, Want,
 };
 
 /// The version of the command encoding that this release writes, the first byte of each.
@@ -33,6 +34,8 @@ pub enum Proposal {
     /// New or changed reference data; takes effect as one book version.
     Reference {
         author: String,
+        /// When the author made the change, by their lane's clock.
+        at_ms: u64,
         records: Vec<Record>,
     },
     /// Issues a badge or a token in place of the holder's last one; `None` revokes it.
@@ -77,14 +80,16 @@ pub enum Proposal {
         now_ms: u64,
     },
     /// What head office published, as one book version. Taken only where `after` is what the store took
-    /// last, so that asking twice, two leaders, a lost answer or a new epoch change nothing. Of a change
-    /// by head office and one by a manager to the same record, the later one in the log is in force.
+    /// last, so that asking twice, two leaders, a lost answer or a new epoch change nothing. See
+    /// [`catalog::PriceConflictRule`] for prices that a manager has changed since.
     Publish {
         /// Head office's own number, from 1. A store is sent only what is meant for it, so that
         /// numbers may be left out.
         number: u64,
         after: u64,
         author: String,
+        /// When it was published, by head office's clock.
+        at_ms: u64,
         records: Vec<Record>,
         /// Why further records of it are left out, for a person: the lane that proposes this could not
         /// use them.
@@ -95,6 +100,19 @@ pub enum Proposal {
     Bar { lane: LaneId, keeps: Run, bars: Run },
     /// A manager has dealt with an exception.
     Settle { number: u64, settlement: Settlement },
+    /// A lane asks for shares of scarce things. `entries` are ingested first: what it wants may come from them.
+    Claim {
+        lane: LaneId,
+        entries: Vec<Entry>,
+        wants: Vec<Want>,
+    },
+    /// A lane whose journal ends before `next_seq` has not been reached for a while.
+    Away { lane: LaneId, next_seq: Seq },
+    /// Head office has balances from other stores for this one, and asks for some that it has.
+    Transfer {
+        take: Vec<Transfer>,
+        give: Vec<Transfer>,
+    },
 }
 
 /// What applying a command gives. Refusals are outcomes: they are as replicated as successes.
@@ -115,6 +133,13 @@ pub enum Outcome {
     },
     Refused {
         reason: String,
+    },
+    /// All that was ever given of each balance that was asked for.
+    Given(Vec<Transfer>),
+    /// One grant for each want, decided at this index of the log.
+    Granted {
+        index: u64,
+        grants: Vec<Grant>,
     },
 }
 

@@ -1,7 +1,8 @@
 //! The rules about what lanes say of customers, whatever order it reaches the store in.
 //!
 //! - Of each field holds what was said of it last, by the lanes' clocks ([`Hlc`]); of two lanes at the
-//!   same moment, what the one with the greater id said.
+//!   same moment, what the one with the greater id said. Where two lanes changed a field from the same
+//!   value to different ones, a person is told.
 //! - A file, or a publication of head office, that names a customer replaces all that was known; what
 //!   reaches the store after it holds from then on.
 //! - Two lanes that made different people known under one number: the fields are settled as above, and
@@ -44,6 +45,9 @@ pub(crate) struct CustomerNotes {
     /// When each field was last said at a lane.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     said: BTreeMap<CustomerField, Said>,
+    /// What each field was before that.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    base: BTreeMap<CustomerField, String>,
     /// The customer for whom the number stands.
     #[serde(skip_serializing_if = "Option::is_none")]
     stands_for: Option<CustomerId>,
@@ -88,6 +92,8 @@ fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerNotes, TableErr
 /// The rules, over any tables.
 struct Customers<'a>(&'a mut dyn Tables);
 
+type Fields = BTreeMap<CustomerField, String>;
+
 /// What a person should look at.
 type Conflict = Option<Note>;
 
@@ -107,8 +113,9 @@ impl Customers<'_> {
                 customer,
                 created,
                 fields,
+                base,
                 ..
-            } => self.keep(customer, *created, fields, said),
+            } => self.keep(customer, *created, (base, fields), said),
             Event::CustomersMerged { from, into, .. } => self.merge(from, into),
             Event::CustomerErased { customer, .. } => self.erase(customer, said).map(|()| None),
             _ => Ok(None),
@@ -119,7 +126,7 @@ impl Customers<'_> {
         &mut self,
         customer: &CustomerId,
         created: bool,
-        fields: &BTreeMap<CustomerField, String>,
+        (base, fields): (&Fields, &Fields),
         said: Said,
     ) -> Result<Conflict, TableError> {
         let id = stands_for(self.0, customer)?;
@@ -135,13 +142,36 @@ impl Customers<'_> {
         }
         let known = self.known(&id)?;
         let twice = || exception::CustomerTwice { customer: &id }.note();
-        let conflict = (created && known.is_some()).then(twice);
+        let mut conflict = (created && known.is_some()).then(twice);
         let mut known = known.unwrap_or_else(|| Customer::new(id.clone()));
         for (field, text) in fields {
+            if let Some(other) = notes.said.get(field).filter(|other| other.on != said.on)
+                && base
+                    .get(field)
+                    .is_some_and(|base| notes.base.get(field) == Some(base))
+                && known.text(*field) != *text
+            {
+                let number = |lane| {
+                    StoreView::new(self.0)
+                        .lane(lane)
+                        .map(|lane| lane.map_or(0, |lane| lane.number))
+                };
+                let twice = exception::CustomerChangedTwice {
+                    first: number(other.on)?,
+                    second: number(said.on)?,
+                    field: field.name(),
+                    customer: &id,
+                };
+                conflict.get_or_insert(twice.note());
+            }
             let is_newest = notes.said.get(field).is_none_or(|before| *before < said);
             // What a later release lets be said is left out.
             if is_newest && known.set(*field, text).is_ok() {
                 notes.said.insert(*field, said);
+                notes.base.remove(field);
+                notes
+                    .base
+                    .extend(base.get(field).map(|base| (*field, base.clone())));
             }
         }
         self.put(Table::Customer, id.0.as_bytes(), &known)?;
@@ -310,7 +340,11 @@ impl Rules<'_, '_> {
             at: entry.stamp().unwrap_or_default(),
             on: entry.lane,
         };
-        match Customers(self.tables).apply(event, said)? {
+        let conflict = Customers(self.tables).apply(event, said)?;
+        if let Event::CustomersMerged { .. } = event {
+            self.merge_escrows()?;
+        }
+        match conflict {
             Some(told) => self.exception(ExceptionKind::CustomerConflict, Some(entry), told),
             None => Ok(()),
         }

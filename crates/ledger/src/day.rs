@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use catalog::Reference;
 use i18n::exception;
-use sale::{BusinessDay, Cart, Event, LaneId, LocalTime, Receipt, Tally};
+use sale::{BusinessDay, Cart, Event, LaneId, LaneStands, LocalTime, Receipt, Tally};
 
 use crate::apply::Rules;
 use crate::store::{day_key, row};
 use crate::{
-    Entry, ExceptionKind, LaneDayRecord, StoreDayRecord, StoreView, SuspendedRecord, Table,
+    Entry, ExceptionKind, Holder, LaneDayRecord, StoreDayRecord, StoreView, SuspendedRecord, Table,
     TableError,
 };
 
@@ -26,8 +26,10 @@ impl Rules<'_, '_> {
         }
         match event {
             Event::Suspended { slip, open, .. } => self.suspended(slip, open),
-            Event::Resumed { slip, .. } => self.resumed(entry, slip),
-            Event::Completed { receipt, .. } => self.late(entry.lane, receipt),
+            Event::Resumed {
+                slip, from: None, ..
+            } => self.resumed(entry, slip),
+            Event::Completed { receipt, .. } => self.late(entry, receipt),
             Event::StoreClosed {
                 day, lanes, by, at, ..
             } => {
@@ -57,11 +59,24 @@ impl Rules<'_, '_> {
     }
 
     /// Notes a receipt that came after its day was closed. It counts there like any other.
-    fn late(&mut self, lane: LaneId, receipt: &Receipt) -> Result<(), TableError> {
+    fn late(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
         let Some(mut record) = StoreView::new(self.tables).store_day(&receipt.day)? else {
             return Ok(());
         };
-        let late = record.late.entry(lane).or_default();
+        let lane = self.lane_number(entry.lane)?;
+        let was_away = record
+            .lanes
+            .iter()
+            .any(|at| at.number.to_string() == lane && at.stands == LaneStands::Missing);
+        if was_away && !record.late.contains_key(&entry.lane) {
+            let told = exception::ClosedWithout {
+                day: &receipt.day,
+                lane,
+                receipt: &receipt.id,
+            };
+            self.exception(ExceptionKind::DayClosedWithout, Some(entry), told.note())?;
+        }
+        let late = record.late.entry(entry.lane).or_default();
         late.add(receipt.totals.total.minor());
         self.put(Table::StoreDay, receipt.day.0.as_bytes(), &record)
     }
@@ -110,6 +125,7 @@ impl Rules<'_, '_> {
         if row::<SuspendedRecord>(self.tables, Table::Suspended, slip.as_bytes())?.is_some() {
             return Ok(());
         }
+        self.hold(&Holder::Slip(slip.to_owned()), &[], &open.rights)?;
         let record = SuspendedRecord {
             open: Some(open.clone()),
             resumed_on: None,
@@ -127,6 +143,9 @@ impl Rules<'_, '_> {
                 second: self.lane_number(entry.lane)?,
             };
             return self.exception(ExceptionKind::ResumedTwice, Some(entry), twice.note());
+        }
+        if let Some(open) = known.open {
+            self.hold(&Holder::Slip(slip.to_owned()), &open.rights, &[])?;
         }
         let record = SuspendedRecord {
             open: None,
@@ -154,6 +173,7 @@ pub fn time_of(event: &Event) -> Option<LocalTime> {
         | Event::Approved { at, .. }
         | Event::Vouched { at, .. }
         | Event::Suspended { at, .. }
+        | Event::Surrendered { at, .. }
         | Event::Resumed { at, .. }
         | Event::DayOpened { at, .. }
         | Event::DayClosed { at, .. }

@@ -14,7 +14,7 @@ const SETTLED: &[u8] = b"exceptions-settled";
 /// A manager's decision on an exception. It moves no money: a pay-out or a sale does that.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Settlement {
-    /// The manager's number.
+    /// The manager's number, or the lane whose entry settled it.
     pub by: String,
     pub at: LocalTime,
     /// In the manager's words.
@@ -50,7 +50,7 @@ impl Rules<'_, '_> {
         self.raise(kind, Some(lane), None, message)
     }
 
-    fn raise(
+    pub(crate) fn raise(
         &mut self,
         kind: ExceptionKind,
         lane: Option<LaneId>,
@@ -70,8 +70,54 @@ impl Rules<'_, '_> {
         self.put(Table::Exception, &number.to_be_bytes(), &record)
     }
 
-    /// The first decision stands. Proposing it again changes nothing.
+    /// Reports a wrong clock, unless it is before a person already.
+    pub(crate) fn clock_wrong(
+        &mut self,
+        entry: &Entry,
+        machine_ms: u64,
+        now_ms: u64,
+    ) -> Result<(), TableError> {
+        let key = [b"clock/".as_slice(), &entry.lane.0].concat();
+        if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
+            && row::<ExceptionRecord>(self.tables, Table::Exception, &number.to_be_bytes())?
+                .is_some_and(|told| told.settled.is_none())
+        {
+            return Ok(());
+        }
+        let [machine, now] = [machine_ms, now_ms].map(|unix_ms| {
+            let at = LocalTime {
+                unix_ms,
+                offset_minutes: 0,
+            };
+            format!("{} {}", at.business_day(), at.hour_minute())
+        });
+        let lane = self.lane_number(entry.lane)?;
+        let told = i18n::exception::ClockWrong { lane, machine, now };
+        self.exception(ExceptionKind::ClockWrong, Some(entry), told.note())?;
+        let number = StoreView::new(self.tables).exceptions()?;
+        self.put(Table::Meta, &key, &number)
+    }
+
+    /// A manager's decision. For stranded rights it is the write-off.
     pub(crate) fn settle(
+        &mut self,
+        number: u64,
+        settlement: &Settlement,
+    ) -> Result<Outcome, TableError> {
+        if let Some(ExceptionRecord {
+            kind: ExceptionKind::RightsStranded,
+            lane: Some(lane),
+            settled: None,
+            ..
+        }) = row(self.tables, Table::Exception, &number.to_be_bytes())?
+        {
+            self.write_off(lane)?;
+        }
+        self.record_settlement(number, settlement)
+    }
+
+    /// The first decision stands. Proposing it again changes nothing.
+    pub(crate) fn record_settlement(
         &mut self,
         number: u64,
         settlement: &Settlement,

@@ -1,7 +1,7 @@
 //! What can happen on a lane.
 
 use catalog::CustomerId;
-use sale::Event;
+use sale::{Event, ShareId};
 use serde::{Deserialize, Serialize};
 
 use crate::{Entry, Seq};
@@ -34,6 +34,10 @@ pub enum Fact {
     /// that the store has of that lane: a copy of its disk was at work. Kept here as it was written,
     /// by a lane that held it, so that it is not lost with that machine.
     CarriedOver { entry: Entry },
+    /// The lane will never draw on these shares again.
+    SharesReturned { shares: Vec<ShareId> },
+    /// The machine's clock said `machine_ms` when others, or a person, knew that it was `now_ms`.
+    ClockCorrected { machine_ms: u64, now_ms: u64 },
 }
 
 /// What the audit trail records.

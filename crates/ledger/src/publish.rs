@@ -3,16 +3,16 @@
 //!
 //! Invariant: what a store has taken is written with what it changed, so that no publication is taken
 //! twice or left out, whoever proposes it however often. A record that cannot be used is before a
-//! person and blocks neither the others of its publication nor the publications behind it. Nothing here
-//! weighs head office against a manager: the later change in the log is in force.
+//! person and blocks neither the others of its publication nor the publications behind it. A price
+//! that a manager set after head office had published another is settled by the store's rule, in the open.
 
 use std::slice;
 
-use catalog::{BookVersion, Record};
+use catalog::{BookVersion, PriceConflictRule, Record, Reference};
 use i18n::{Note, exception};
 
 use crate::apply::{Rules, refused};
-use crate::store::{BOOK, PUBLISHED};
+use crate::store::{BOOK, PUBLISHED, row};
 use crate::{
     ExceptionKind, Outcome, PublishedRecord, StoreView, Table, TableError, TakenPublication,
 };
@@ -28,6 +28,7 @@ impl Rules<'_, '_> {
     pub(crate) fn publish(
         &mut self,
         (number, after): (u64, u64),
+        at_ms: u64,
         records: &[Record],
         left_out: &[String],
     ) -> Result<Outcome, TableError> {
@@ -40,12 +41,28 @@ impl Rules<'_, '_> {
         }
         let version = BookVersion(self.count(BOOK)?);
         self.note_taken(published, TakenPublication { number, version })?;
-        let mut reasons = left_out.to_vec();
+        let (mut reasons, mut conflicts) = (left_out.to_vec(), Vec::new());
         for record in records {
             match self.mixed_currencies(slice::from_ref(record))? {
-                None => self.record(record, version)?,
+                None => {
+                    if let Record::Customer(customer) = record {
+                        self.note_published(&customer.id)?;
+                    }
+                    let settled = self.settle_price(record.clone(), at_ms, &mut conflicts)?;
+                    self.record(&settled, version)?;
+                }
                 Some(reason) => reasons.push(reason),
             }
+        }
+        let count = conflicts.len().saturating_sub(REASONS_SHOWN);
+        let more = (count > 0).then(|| exception::AndMore { count }.note());
+        if let Some(told) = conflicts
+            .into_iter()
+            .take(REASONS_SHOWN)
+            .chain(more)
+            .reduce(Note::and)
+        {
+            self.exception(ExceptionKind::PriceConflict, None, told)?;
         }
         if !reasons.is_empty() {
             let of = records.len() + left_out.len();
@@ -56,6 +73,39 @@ impl Rules<'_, '_> {
             )?;
         }
         Ok(Outcome::Changed { version })
+    }
+
+    /// A published record as it takes effect.
+    fn settle_price(
+        &self,
+        mut record: Record,
+        published_ms: u64,
+        conflicts: &mut Vec<Note>,
+    ) -> Result<Record, TableError> {
+        if let Record::Item(item) = &mut record
+            && let Some(old) = row::<catalog::Item>(self.tables, Table::Item, item.id.0.as_bytes())?
+            && old.price != item.price
+            && let Some((by, at_ms)) =
+                row::<(String, u64)>(self.tables, Table::Meta, &changed_key(old.price_since))?
+            && at_ms > published_ms
+        {
+            let theirs = item.price;
+            if StoreView::new(self.tables).settings().price_conflicts == PriceConflictRule::Newest {
+                item.price = old.price;
+            }
+            conflicts.push(
+                exception::PriceConflict {
+                    item: &item.id,
+                    description: &item.description,
+                    theirs,
+                    ours: old.price,
+                    by,
+                    price: item.price,
+                }
+                .note(),
+            );
+        }
+        Ok(record)
     }
 
     fn note_taken(
@@ -84,4 +134,9 @@ fn in_words(number: u64, of: usize, reasons: &[String]) -> Note {
         count => told.and(exception::AndMore { count }.note()),
     };
     told.and(exception::PUBLISH_AGAIN.note())
+}
+
+/// Where it is kept who made a book version in the store, and when.
+pub(crate) fn changed_key(version: BookVersion) -> Vec<u8> {
+    [b"changed/".as_slice(), &version.0.to_be_bytes()].concat()
 }

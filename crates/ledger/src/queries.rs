@@ -5,15 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{CustomerId, ItemId};
 use sale::{
-    BusinessDay, CardTransaction, Cart, Event, GivenBefore, LaneAtClose, LaneStands, PromotionUses,
-    PurchaseHistory, Receipt, ReceiptCode, Signature, Signing, SoldReceipt, Tender,
+    BusinessDay, CardTransaction, Cart, Event, GivenBefore, LaneAtClose, LaneStands, OpenSale,
+    PromotionUses, PurchaseHistory, Receipt, ReceiptCode, Scarce, Signature, Signing, SoldReceipt,
+    Tender,
 };
 
 use crate::{LaneRecord, ReceiptPlace, StoreView, TableError};
 
 impl StoreView<'_> {
     /// What an entry says that happened at a register, by its global sequence.
-    fn event(&self, global: u64) -> Result<Option<Event>, TableError> {
+    pub(crate) fn event(&self, global: u64) -> Result<Option<Event>, TableError> {
         let Some(after) = global.checked_sub(1) else {
             return Ok(None);
         };
@@ -149,6 +150,36 @@ fn note_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
 /// A store that knows all that its lanes sold, and nothing of other stores. What could not be read is told by
 /// [`StoreView::check`].
 impl sale::StoreQueries for StoreView<'_> {
+    fn supply(&self, what: &Scarce) -> i64 {
+        self.noted(StoreView::supply(self, what)).unwrap_or(0)
+    }
+
+    fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {
+        let record = self.noted(self.escrow(&Scarce::Stock(item.clone())))?;
+        let orders = record
+            .parts
+            .into_iter()
+            .filter_map(|(holder, milli)| match holder {
+                crate::Holder::Slip(slip) => Some((slip, milli)),
+                _ => None,
+            });
+        orders.reduce(|(slip, sum), (_, milli)| (slip, sum.saturating_add(milli)))
+    }
+
+    fn open_sale(&self, number: u32) -> Option<OpenSale> {
+        let lanes = self.noted(StoreView::lanes(self))?;
+        self.noted(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
+    }
+
+    fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
+        self.noted(self.taker(&cart.handover()))?
+    }
+
+    fn is_card_shared(&self, ask: &sale::CardAsk) -> bool {
+        self.noted(StoreView::is_card_shared(self, ask))
+            .unwrap_or(true)
+    }
+
     fn suspended(&self, slip: &str) -> Option<Cart> {
         self.noted(StoreView::suspended(self, slip))??.open
     }

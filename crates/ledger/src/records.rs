@@ -357,6 +357,26 @@ pub enum ExceptionKind {
     CustomerConflict,
     /// Several wrong PINs for one employee on one day, or several unknown numbers.
     WrongPins,
+    /// A promotion was given more often than its limit allows.
+    OfferOverLimit,
+    /// A serial number was sold again without having come back.
+    SerialSoldTwice,
+    /// A lane is away with a sale that is partly paid.
+    SaleStranded,
+    /// A lane is away with rights. Settling this writes them off.
+    RightsStranded,
+    /// A sale was taken over, and two lanes finished it.
+    FinishedTwice,
+    /// A sale was taken over, and the old lane took or returned money that the new one does not know of.
+    PaymentsDiffer,
+    /// The last piece in stock was sold, and then another.
+    StockBelowZero,
+    /// A manager changed a price while head office's change was on its way.
+    PriceConflict,
+    /// A lane that was away when a day was closed has brought receipts of that day.
+    DayClosedWithout,
+    /// The clock of a lane's machine is wrong, and the lane sells by the store's time.
+    ClockWrong,
 }
 
 /// Something no rule settled, or a rule settled in a way a person should know.

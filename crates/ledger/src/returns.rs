@@ -7,8 +7,8 @@ use catalog::{CustomerId, ItemId, Reference};
 use i18n::exception;
 use money::Money;
 use sale::{
-    PostVoid, PurchaseHistory, Receipt, Signing, account_key, customer_of_points, gift_card_of,
-    points_key, voucher_of,
+    PostVoid, PurchaseHistory, Receipt, Scarce, Signing, account_key, customer_of_points,
+    gift_card_of, points_key, voucher_of,
 };
 
 use crate::apply::Rules;
@@ -295,6 +295,10 @@ impl Rules<'_, '_> {
         let Some(customer) = customer.filter(|_| back != 0) else {
             return Ok(());
         };
+        // Points that a sale holds by now were the customer's when they paid with them.
+        let mut escrow = StoreView::new(self.tables).escrow(&Scarce::Points(customer.clone()))?;
+        escrow.has_shrunk = true;
+        self.put_escrow(escrow)?;
         let key = points_key(&customer);
         let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
         self.put(Table::Credit, key.as_bytes(), &held.saturating_sub(back))
@@ -321,12 +325,17 @@ impl Rules<'_, '_> {
         }
         let amount = |minor| Money::from_minor(minor, settings.currency);
         let over = exception::AccountOverLimit {
-            customer,
+            customer: &customer,
             owed: amount(owed),
             most: amount(limit),
             lane: self.lane_number(entry.lane)?,
         };
-        self.exception(ExceptionKind::AccountOverLimit, Some(entry), over.note())
+        self.overspent(
+            entry,
+            Scarce::Account(customer.clone()),
+            ExceptionKind::AccountOverLimit,
+            over.note(),
+        )
     }
 
     /// Adds to what a credit note or a gift card holds, or to a customer's points; below zero it is spent.
@@ -343,27 +352,36 @@ impl Rules<'_, '_> {
         let lane = self.lane_number(entry.lane)?;
         let over = left.max(added).saturating_neg();
         let amount = Money::from_minor(over, StoreView::new(self.tables).settings().currency);
-        let overspent = match (gift_card_of(key), customer_of_points(key)) {
-            (_, Some(customer)) => exception::PointsOverspent {
-                customer,
-                lane,
-                count: over,
-            }
-            .note(),
-            (Some(number), None) => exception::GiftCardOverspent {
-                number,
-                lane,
-                amount,
-            }
-            .note(),
-            (None, None) => exception::CreditNoteOverspent {
-                number: key,
-                lane,
-                amount,
-            }
-            .note(),
+        let (what, message) = match (gift_card_of(key), customer_of_points(key)) {
+            (_, Some(customer)) => (
+                Scarce::Points(customer.into()),
+                exception::PointsOverspent {
+                    customer,
+                    lane,
+                    count: over,
+                }
+                .note(),
+            ),
+            (Some(number), None) => (
+                Scarce::GiftCard(number.to_owned()),
+                exception::GiftCardOverspent {
+                    number,
+                    lane,
+                    amount,
+                }
+                .note(),
+            ),
+            (None, None) => (
+                Scarce::CreditNote(key.to_owned()),
+                exception::CreditNoteOverspent {
+                    number: key,
+                    lane,
+                    amount,
+                }
+                .note(),
+            ),
         };
-        self.exception(ExceptionKind::CreditOverspent, Some(entry), overspent)
+        self.overspent(entry, what, ExceptionKind::CreditOverspent, message)
     }
 }
 

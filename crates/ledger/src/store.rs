@@ -158,7 +158,7 @@ impl<'a> StoreView<'a> {
         Ok(settings)
     }
 
-    fn list<T: DeserializeOwned>(&self, table: Table) -> Result<Vec<T>, TableError> {
+    pub(crate) fn list<T: DeserializeOwned>(&self, table: Table) -> Result<Vec<T>, TableError> {
         let rows = self.tables.scan(table, &[], LISTING_MAX)?;
         rows.iter().map(|(_, value)| decode(value)).collect()
     }

@@ -82,10 +82,24 @@ pub enum Table {
     CardStored = 31,
     /// Business days of the whole store that were closed, by day.
     StoreDay = 32,
+    /// Who has a part of something scarce, by that thing.
+    Escrow = 33,
+    /// The open sale of each lane.
+    OpenSale = 34,
+    /// Take-overs by their names.
+    Handover = 35,
+    /// The receipt of each sale.
+    Finished = 36,
+    /// Pieces with serial numbers.
+    Piece = 37,
+    /// What imports have added to stock, by item id.
+    StockImported = 38,
+    /// What went to and came from other stores.
+    Transfer = 39,
 }
 
 impl Table {
-    pub const ALL: [Table; 32] = [
+    pub const ALL: [Table; 39] = [
         Table::Meta,
         Table::Entry,
         Table::Lane,
@@ -118,9 +132,16 @@ impl Table {
         Table::Purchase,
         Table::CardStored,
         Table::StoreDay,
+        Table::Escrow,
+        Table::OpenSale,
+        Table::Handover,
+        Table::Finished,
+        Table::Piece,
+        Table::StockImported,
+        Table::Transfer,
     ];
 
-    /// Whether lanes read it as the store has applied it: prices, and whatever else no entry of theirs changes.
+    /// Whether lanes read it as the store has applied it: prices, and whatever else counts only once it is agreed.
     pub fn is_reference(self) -> bool {
         matches!(
             self,
@@ -135,6 +156,9 @@ impl Table {
                 | Table::Recall
                 | Table::Exception
                 | Table::Invitation
+                | Table::Escrow
+                | Table::Handover
+                | Table::Transfer
                 | Table::HashAt
         )
     }
@@ -153,7 +177,7 @@ pub trait Tables {
 }
 
 /// Tables in memory, for tests and tools.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct MemoryTables(BTreeMap<(Table, Vec<u8>), Vec<u8>>);
 
 impl Tables for MemoryTables {

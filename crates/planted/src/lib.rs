@@ -85,3 +85,25 @@ mod tests {
         const { assert!(NONE) };
     }
 }
+
+/// Marks a rare branch. A sweep of simulations lists the marks that it never reached.
+#[macro_export]
+macro_rules! sometimes {
+    ($mark:literal) => {
+        $crate::reach($mark)
+    };
+}
+
+thread_local! {
+    static REACHED: std::cell::RefCell<std::collections::BTreeSet<&'static str>> = std::cell::RefCell::default();
+}
+
+/// See [`sometimes!`].
+pub fn reach(mark: &'static str) {
+    REACHED.with_borrow_mut(|reached| reached.insert(mark));
+}
+
+/// The marks that this thread has reached since the last call.
+pub fn take_reached() -> std::collections::BTreeSet<&'static str> {
+    REACHED.take()
+}

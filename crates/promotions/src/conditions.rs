@@ -82,8 +82,8 @@ pub(crate) fn times_max(promotion: &Compiled, basket: &Basket, customer: &Shoppe
         .map(|max| max.saturating_mul(coupons.unwrap_or(1)));
     let given = customer.given.get(&promotion.id).copied().unwrap_or(0);
     let of_customer = limits.customer.map(|max| max.saturating_sub(given));
-    let held = basket.rights.get(&promotion.id).copied().unwrap_or(0);
-    let by_right = limits.by_right().then_some(held);
+    let held = basket.rights.get(&promotion.id).copied();
+    let by_right = held.or(limits.by_right().then_some(0));
     [of_basket, of_customer, by_right]
         .into_iter()
         .flatten()

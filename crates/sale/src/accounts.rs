@@ -2,9 +2,6 @@
 //!
 //! Debts are kept together with the balances of credit notes, under a key that no note can have: positive if
 //! the customer owes money, negative if they paid too much.
-//!
-//! If the settings limit debts, a lane that is cut off from the store sells nothing on account
-//! ([`crate::Rights::may_spend`]), because other lanes may be using up the limit.
 
 use catalog::{Customer, CustomerId, Language};
 use money::{Money, Quantity, Rate};
@@ -101,12 +98,6 @@ pub(crate) fn put_on(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Te
             return Err(Refusal::AccountLimit {
                 left: Money::from_minor(left.max(0), amount.currency()),
             });
-        }
-        if !ctx
-            .rights
-            .may_spend(&account_key(&customer), amount.minor())
-        {
-            return Err(Refusal::AccountCutOff);
         }
     }
     Ok(Tender::Account { customer, amount })

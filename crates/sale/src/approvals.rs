@@ -195,6 +195,11 @@ fn about(register: &Register, command: &Command, language: Language) -> String {
         }
         Command::SetQuantity { line, quantity, .. } => format!("{} × {quantity}", item(*line)),
         Command::OverrideTax { line, tax, .. } => format!("{}: {tax}", item(*line)),
+        Command::AtRisk { command, .. } => {
+            format!("{} {}", command.name(), about(register, command, language))
+                .trim_end()
+                .to_owned()
+        }
         Command::VoidLine { line } => item(*line).to_owned(),
         Command::Discount {
             line,

@@ -27,8 +27,8 @@ use crate::refunds::Way;
 use crate::tender::{Paying, least, tendered_by};
 use crate::terms::is_plain;
 use crate::{
-    CardStored, Cart, CartId, Cashier, Command, Context, Event, LocalTime, Reason, Refusal,
-    Register, Tender, offline, terms, voids,
+    CardStored, Cart, CartId, Cashier, Command, Context, Event, InheritedAsk, LocalTime, Reason,
+    Refusal, Register, Tender, offline, take_over, terms, voids,
 };
 
 /// The most requests that were left to a person and are still followed up; older ones are only on the person's
@@ -109,6 +109,12 @@ pub struct CardAsk {
     pub cart: CartId,
     /// The terminal's name.
     pub terminal: String,
+    /// How other lanes reach that terminal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub route: Option<String>,
+    /// Set if another lane made the request; then the terminal is only asked for the outcome.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited: Option<InheritedAsk>,
     pub work: CardWork,
     pub by: EmployeeId,
     pub at: LocalTime,
@@ -213,6 +219,9 @@ pub struct CardPaid {
     /// The lane's number of the request.
     pub number: u64,
     pub terminal: String,
+    /// See [`CardAsk::route`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub route: Option<String>,
     /// Its amount includes the tip; the tender's does not.
     pub approval: CardApproval,
     /// The tender that was refunded.
@@ -333,6 +342,8 @@ pub(crate) fn ask(
         cart,
         terminal: terminal.to_owned(),
         work,
+        route: None,
+        inherited: None,
         by: who.cashier.employee.clone(),
         at: ctx.now,
     })
@@ -431,7 +442,10 @@ pub(crate) fn void(
         tender: Some(number),
         of: None,
     };
-    let ask = ask(register, who, cart.id, terminal, work, ctx);
+    // A sale that came from another lane was charged at that lane's terminal.
+    let mut ask = ask(register, who, cart.id, terminal, work, ctx);
+    ask.terminal.clone_from(&card.terminal);
+    ask.route.clone_from(&card.route);
     Some(Ok(vec![Event::CardAsked { ask }]))
 }
 
@@ -494,24 +508,8 @@ pub fn card_answered(
     let open = register.cards.open.as_ref();
     let late = open.is_none_or(|open| open.ask.number != number);
     let answer = match answer.clone() {
-        CardAnswer::Approved { approval } => {
-            let approval = Box::new(approval.cleaned());
-            match approval.charge_at.is_some() {
-                // The sale continued without it, or should.
-                true if late || pending.cancelled => CardAnswer::Declined {
-                    reason: "the acquirer cannot be reached".to_owned(),
-                },
-                true => offline::take(register, &pending.ask, approval, ctx),
-                false => CardAnswer::Approved { approval },
-            }
-        }
-        CardAnswer::Declined { reason } => CardAnswer::Declined {
-            reason: worded(&reason),
-        },
         CardAnswer::Doubtful { .. } if late || pending.doubt.is_some() => return Ok(Vec::new()),
-        CardAnswer::Doubtful { reason } => CardAnswer::Doubtful {
-            reason: worded(&reason),
-        },
+        answer => as_kept(register, pending, late, answer, ctx),
     };
     let (answer, charged) = match answer {
         CardAnswer::Approved { approval } if !late => {
@@ -533,12 +531,17 @@ pub fn card_answered(
     }
     match (answer, &pending.ask.work) {
         (CardAnswer::Approved { approval }, _) => events.extend(match late {
+            // Another lane may have counted this charge.
+            true if ctx.queries.is_card_shared(&pending.ask) => Vec::new(),
             true => taken_back(register, &pending.ask, &approval, ctx),
             false => done(register, &pending.ask, *approval, ctx)?,
         }),
         // The charge may already be settled: then it can only be refunded.
         (CardAnswer::Declined { .. }, CardWork::Reverse { of: Some(of), .. })
-            if !late && !pending.cancelled =>
+            if !late
+                && !pending.cancelled
+                && !ctx.queries.is_card_shared(&pending.ask)
+                && take_over::taken_by(register, ctx).is_none() =>
         {
             let work = voids::instead_of_reversal(of, &pending.ask.terminal, ctx);
             events.extend(work.map(|work| next_ask(register, &pending.ask, work, ctx)));
@@ -546,6 +549,37 @@ pub fn card_answered(
         _ => {}
     }
     Ok(events)
+}
+
+/// An answer as the journal keeps it. A card that was only read counts as approved if the store takes the risk.
+fn as_kept(
+    register: &Register,
+    pending: &CardOpen,
+    late: bool,
+    answer: CardAnswer,
+    ctx: &Context<'_>,
+) -> CardAnswer {
+    match answer {
+        CardAnswer::Approved { approval } => {
+            let approval = Box::new(approval.cleaned());
+            match approval.charge_at.is_some() {
+                // The sale continued without it, or should.
+                true if late || pending.cancelled || pending.ask.inherited.is_some() => {
+                    CardAnswer::Declined {
+                        reason: "the acquirer cannot be reached".to_owned(),
+                    }
+                }
+                true => offline::take(register, &pending.ask, approval, ctx),
+                false => CardAnswer::Approved { approval },
+            }
+        }
+        CardAnswer::Declined { reason } => CardAnswer::Declined {
+            reason: worded(&reason),
+        },
+        CardAnswer::Doubtful { reason } => CardAnswer::Doubtful {
+            reason: worded(&reason),
+        },
+    }
 }
 
 /// Refuses a card of another brand than the sale was quoted for, if the terminal reports the brand.
@@ -622,10 +656,15 @@ fn done(
         card: Box::new(CardPaid {
             number: ask.number,
             terminal: ask.terminal.clone(),
+            route: ask.route.clone(),
             approval,
             refund_of,
         }),
     };
+    paid(register, ask, tender, ctx)
+}
+
+fn paid(register: &Register, ask: &CardAsk, tender: Tender, ctx: &Context<'_>) -> Decision {
     let asked_by = Cashier {
         employee: ask.by.clone(),
         name: ask.by.to_string(),
@@ -637,7 +676,11 @@ fn done(
         approver: None,
     };
     let mut events = tendered_by(register, &who, vec![tender], ctx)?;
-    events.extend(next_of_void(register, &events, &who, ctx));
+    match take_over::taken_by(register, ctx) {
+        // The tender stays, so that the store can compare it with what the other lane counted.
+        Some(_) => events.retain(|event| !matches!(event, Event::Completed { .. })),
+        None => events.extend(next_of_void(register, &events, &who, ctx)),
+    }
     Ok(events)
 }
 
@@ -664,6 +707,8 @@ fn next_ask(register: &Register, ask: &CardAsk, work: CardWork, ctx: &Context<'_
         ask: Box::new(CardAsk {
             number: register.cards.asked + 1,
             work,
+            route: None,
+            inherited: None,
             at: ctx.now,
             ..ask.clone()
         }),

@@ -7,7 +7,7 @@ use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{BusinessDay, DocumentKind, PayWith, StockWork};
+use crate::{BusinessDay, CartId, DocumentKind, PayWith, StockWork};
 
 /// A PIN, or the code of a badge, with which the employee number may be empty. Never shown, logged or journalled.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -162,6 +162,18 @@ pub enum Command {
     /// Resumes a suspended sale by the number on its slip. Scanning the slip does the same.
     Resume {
         slip: String,
+    },
+    /// Takes over the open sale of the lane with this number.
+    TakeOver {
+        lane: u32,
+        /// The sale that is meant, so that the next customer's is not taken instead.
+        #[serde(default)]
+        cart: Option<CartId>,
+    },
+    /// Carries out a command although the other lanes cannot confirm that what it spends is still there.
+    AtRisk {
+        command: Box<Command>,
+        reason: String,
     },
     /// Opens a business day on this lane; without a date, today's.
     OpenDay {
@@ -360,7 +372,7 @@ pub struct CountedCash {
 
 impl Command {
     /// The names of all commands.
-    pub const NAMES: [&str; 56] = [
+    pub const NAMES: [&str; 58] = [
         "sign-in",
         "sign-out",
         "open-cart",
@@ -417,6 +429,8 @@ impl Command {
         "end-training",
         "cancel-card",
         "leave-card",
+        "take-over",
+        "at-risk",
     ];
 
     /// The reason that the command gives, if any.
@@ -440,6 +454,7 @@ impl Command {
             | Command::MergeCustomers { reason, .. }
             | Command::EraseCustomer { reason, .. }
             | Command::LeaveCard { reason }
+            | Command::AtRisk { reason, .. }
             | Command::Stock {
                 work: StockWork::Adjust { reason },
                 ..
@@ -472,6 +487,8 @@ impl Command {
             Command::OverrideTax { .. } => "override-tax",
             Command::Note { .. } => "note",
             Command::Suspend => "suspend",
+            Command::TakeOver { .. } => "take-over",
+            Command::AtRisk { .. } => "at-risk",
             Command::Keep { .. } => "keep",
             Command::Resume { .. } => "resume",
             Command::OpenDay { .. } => "open-day",

@@ -55,7 +55,7 @@ pub(crate) fn move_others(others: &mut Others, event: &Event) {
             tenders.for_each(|(of, minor)| add(of, minor));
         }
         // What was paid so far stays in this drawer, whichever lane completes the sale.
-        Event::Suspended { open, .. } => {
+        Event::Surrendered { open, .. } | Event::Suspended { open, .. } => {
             let tenders = open.tenders.iter().filter_map(lies_in_drawer);
             tenders.for_each(|(of, minor)| add(of, minor));
         }

@@ -71,6 +71,8 @@ pub(crate) fn set(
     ctx: &Context<'_>,
 ) -> Result<Event, Refusal> {
     let found = find(customer, ctx)?;
+    // Points from other stores are here by the time the customer pays.
+    ctx.needs_from_chain(crate::Scarce::Points(found.id.clone()), false);
     let (history, bought) = crate::history::look_up(&found.id, ctx.book, ctx);
     let standing = CustomerSnapshot::of(&found, history, bought, ctx.now);
     Ok(Event::CustomerSet {
@@ -138,6 +140,7 @@ fn create(
             .collect(),
         customer: customer.id,
         created: true,
+        base: BTreeMap::new(),
         by: who.id(),
         at: ctx.now,
     }])
@@ -162,6 +165,10 @@ fn edit(
     }
     may_say(who, said.keys(), ctx)?;
     Ok(vec![Event::CustomerKept {
+        base: said
+            .keys()
+            .map(|field| (*field, before.text(*field)))
+            .collect(),
         customer: before.id,
         created: false,
         fields: said,

@@ -11,8 +11,8 @@ use crate::{
     Cart, CartId, CartPhase, CashMovement, Cashier, Command, Event, LaneId, Line, LocalTime,
     Lookups, Pin, PostVoid, Reason, Refusal, Register, Rights, SoldAt, StoreId, StoreQueries,
     Undecided, accounts, card, counting, customers, drawer, empties, limits, lines, people,
-    receipt_code, refunds, requote, returns, scan, stock, suspend, tender, terms, training,
-    unreceipted, voids,
+    receipt_code, refunds, requote, returns, rights, scan, stock, suspend, take_over, tender,
+    terms, training, unreceipted, voids,
 };
 
 /// Everything that a decision can look at besides the register.
@@ -33,7 +33,7 @@ pub struct Context<'a> {
     pub queries: &'a dyn StoreQueries,
     /// What was fetched for this command; `None` where nothing can be, and the decision has to do with what is known.
     pub lookups: Option<&'a Lookups>,
-    pub rights: &'a dyn Rights,
+    pub rights: Rights<'a>,
     /// The name of this lane's card terminal, if it has one.
     pub terminal: Option<&'a str>,
     /// Hashes a text with a key that only this process knows, so nobody else can predict the result.
@@ -110,8 +110,16 @@ pub(crate) fn decide_as(
     if let Some(refusal) = card::waits(register, command) {
         return Err(refusal);
     }
+    if let Some(lane) = take_over::taken_by(register, ctx)
+        && register.cards.open.is_none()
+    {
+        return Err(Refusal::TakenOver { lane });
+    }
     match (command, &register.training) {
         (Command::ConfirmDate { day, time }, _) => crate::date::confirm(who, day, time, ctx),
+        (Command::AtRisk { command, reason }, _) => {
+            rights::at_risk(register, who, command, reason, ctx)
+        }
         (Command::BeginTraining, _) => training::begin(register, who, ctx),
         (Command::EndTraining, _) => training::end(register, who, ctx),
         (_, Some(training)) => training::decide(training, who, command, ctx),
@@ -126,10 +134,14 @@ pub(crate) fn decide_here(
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
+    let ctx = &Context {
+        rights: Rights::today(register, ctx),
+        ..*ctx
+    };
     let events = decided(register, who, command, ctx)?;
     crate::date::check(&events, ctx)?;
     let events = crate::free_gifts::with_gifts(register, events, ctx);
-    Ok(limits::with_limits(register, events, ctx))
+    rights::gate(register, limits::with_limits(register, events, ctx), ctx)
 }
 
 fn decided(register: &Register, who: &Who<'_>, command: &Command, ctx: &Context<'_>) -> Decision {
@@ -171,6 +183,9 @@ fn decided(register: &Register, who: &Who<'_>, command: &Command, ctx: &Context<
         | Command::RefundOtherwise { .. }
         | Command::VoidReceipt { .. } => decide_on_returns(register, who, command, ctx),
         Command::VoidCart { reason } => void_cart(register, who, reason, ctx),
+        Command::TakeOver { lane, cart } => {
+            take_over::take_over(register, who, (*lane, *cart), ctx)
+        }
         Command::Suspend => suspend::suspend(register, who, ctx),
         Command::Keep { kind, until } => suspend::keep(register, who, *kind, until.as_ref(), ctx),
         Command::Resume { slip } => suspend::resume(register, who, slip, ctx),
@@ -344,6 +359,7 @@ pub fn events_of_refusal(
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     match command {
+        _ if matches!(refusal, Refusal::TakenOver { .. }) => take_over::surrender(register, ctx),
         // The person who is signed in has left the store, see `people::at_work`.
         _ if *refusal == Refusal::NotSignedIn && register.cashier.is_some() => {
             vec![Event::SignedOut { at: ctx.now }]

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use crate::terms::is_plain;
 use crate::{
     BusinessDay, CardAnswer, CardAsk, CardPaid, CardStored, Cart, CartDiscount, CartId,
-    CustomerSnapshot, HandedCoupon, LocalTime, Pile, PostVoid, Receipt, ReturnOf, Signing, SoldAt,
-    StockWork, Tally,
+    CustomerSnapshot, Demand, HandedCoupon, LocalTime, Pile, PostVoid, Receipt, ReturnOf, Right,
+    Risk, Share, Signing, SoldAt, StockWork, TakenFrom, Tally,
 };
 
 /// The tax of a line when the item was scanned.
@@ -422,10 +422,28 @@ pub enum Event {
         by: EmployeeId,
         at: LocalTime,
     },
-    /// A sale that was suspended, here or on another lane, was resumed here.
+    /// The open sale holds these rights from now on.
+    RightsHeld {
+        cart: CartId,
+        rights: Vec<Right>,
+        /// What it took from this lane's shares.
+        drawn: Vec<Share>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        risk: Option<Box<Risk>>,
+    },
+    /// The open sale was given up, because the lane with the number `to` has taken it over.
+    Surrendered {
+        open: Box<Cart>,
+        to: u32,
+        at: LocalTime,
+    },
+    /// A suspended sale was resumed here, or another lane's open sale was taken over.
     Resumed {
+        /// For a take-over, its name.
         slip: String,
         open: Box<Cart>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        from: Option<TakenFrom>,
         by: EmployeeId,
         at: LocalTime,
     },
@@ -552,6 +570,9 @@ pub enum Event {
         cart: CartId,
         /// How often each promotion with a store or daily limit may still be given; replaces what the sale had.
         rights: BTreeMap<String, u32>,
+        /// What the sale uses of those limits.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        offers: Vec<Demand>,
         /// How often each promotion with a customer limit was given to the sale's customer.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         given: BTreeMap<String, u32>,
@@ -622,6 +643,9 @@ pub enum Event {
         created: bool,
         /// The changed fields; an empty text clears a field.
         fields: BTreeMap<CustomerField, String>,
+        /// What the lane knew of those fields before.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        base: BTreeMap<CustomerField, String>,
         by: EmployeeId,
         at: LocalTime,
     },

@@ -3,14 +3,11 @@
 //! A card is loaded by a line of a sale, once that is paid, and by refunds. Such a line cannot be discounted,
 //! so the balance is what was paid. Balances are kept together with those of credit notes, under a key that no
 //! note can have.
-//!
-//! A lane that is cut off from the store accepts no gift cards ([`crate::Rights::may_spend`]), because the
-//! balance may be spent elsewhere at the same moment.
 
 use money::Money;
 
 use crate::tender::{least, number_of};
-use crate::{Cart, Context, Line, Receipt, Refusal, Tender};
+use crate::{Cart, Context, Line, Receipt, Refusal, Scarce, Tender};
 
 /// No number of a credit note begins like this.
 const KEY: &str = "gift:";
@@ -69,17 +66,17 @@ pub(crate) fn spend(
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
     let number = number_of(number)?;
-    let held = holds(cart, &number, ctx)?;
+    let held = holds(cart, &number, ctx);
+    let here = held.as_ref().map_or(0, |held| held.minor());
+    if here < amount.unwrap_or(due).minor() {
+        let can_pay = here > 0 && amount.is_none();
+        ctx.needs_balance(Scarce::GiftCard(number.clone()), can_pay)?;
+    }
+    let held = held?;
     let held = planted::instead("gift-card-never-empty", due, held);
     let amount = amount.unwrap_or(least(held, due));
     if amount > held || amount.minor() <= 0 {
         return Err(Refusal::GiftCardTooSmall { left: held });
-    }
-    if !ctx
-        .rights
-        .may_spend(&gift_card_key(&number), amount.minor())
-    {
-        return Err(Refusal::GiftCardCutOff);
     }
     Ok(Tender::GiftCard {
         number,
@@ -96,7 +93,11 @@ pub(crate) fn give_back(
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
     let number = number_of(number)?;
-    let held = holds(cart, &number, ctx)?;
+    let held = holds(cart, &number, ctx);
+    if held.is_err() {
+        ctx.needs_balance(Scarce::GiftCard(number.clone()), false)?;
+    }
+    let held = held?;
     Ok(Tender::GiftCard {
         number,
         amount,

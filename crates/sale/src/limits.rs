@@ -2,11 +2,10 @@
 //!
 //! An event puts what this lane knows about them into the open sale, so that the sale has the same price
 //! wherever it is computed. The limits are checked with every change of the sale and once more when payment
-//! begins; what other lanes gave in the meantime is then gone, even if the customer was told otherwise. A
+//! begins. A
 //! promotion with an unknown limit is not given.
 //!
-//! Lanes do not ask each other. They do not know what others gave in the time that a receipt takes to reach
-//! them, nor what sales in payment will give.
+//! A sale is only given what it can get the rights to, see `rights`.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +14,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::price::{basket_of, shopper_of};
-use crate::{Cart, CartPhase, Context, Event, LocalTime, Register, evolve};
+use crate::rights::Cover;
+use crate::{
+    Cart, CartPhase, Context, Demand, Event, LocalTime, Register, Scarce, Totals, evolve, price,
+};
 
 /// How often a promotion was given, as far as a lane knows, minus returns.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -127,12 +129,12 @@ pub(crate) fn with_limits(
 pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Option<Event> {
     let currency = book.currency()?;
     let standing = crate::history::refreshed(cart, book, ctx);
-    if !book.is_limited() && standing.is_none() {
+    if !book.is_limited() && standing.is_none() && cart.offers.is_empty() {
         return None;
     }
     let basket = basket_of(cart, currency);
     let limited = limited(book, &basket);
-    if limited.is_empty() && standing.is_none() {
+    if limited.is_empty() && standing.is_none() && cart.offers.is_empty() {
         return None;
     }
     let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
@@ -140,21 +142,23 @@ pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Opti
     let found = ctx.queries.given(&ids, &cart.day, customer);
     let mut rights = cart.terms.rights.clone();
     let mut given = BTreeMap::new();
-    for ((id, limits), found) in limited.into_iter().zip(found) {
-        if limits.by_right() {
-            let told = cart.terms.rights.get(&id.0).copied();
-            let left = limits.left(&found.before);
-            let left = planted::instead("limit-overlooked", u32::MAX, left);
-            let left = match limits.in_store() {
-                true => ctx.rights.may_give(&id.0, left, told),
-                false => left,
-            };
-            rights.insert(id.0.clone(), left);
-        }
+    for ((id, limits), found) in limited.iter().zip(found) {
+        match limits.by_right() {
+            true => rights.insert(id.0.clone(), limits.left(&found.before)),
+            false => rights.remove(&id.0),
+        };
         if limits.customer.or(limits.stamp_card).is_some() && customer.is_some() {
             given.insert(id.0.clone(), found.customer);
         }
     }
+    let mut told = cart.clone();
+    if let Some(standing) = &standing {
+        told.terms.standing.clone_from(standing);
+    }
+    told.terms.standing.history.given.extend(given.clone());
+    told.terms.rights = rights;
+    let offers = within_rights(&mut told, book, &limited, ctx);
+    let rights = told.terms.rights;
     // Limits beyond what the sale can use do not matter.
     let pieces = cart.live_lines().map(|l| l.quantity.pieces().unwrap_or(1));
     let pieces = pieces.fold(0, i64::saturating_add);
@@ -168,11 +172,79 @@ pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Opti
     };
     let given_before = &cart.terms.standing.history.given;
     let knows = |(id, times): (&String, &u32)| given_before.get(id).copied().unwrap_or(0) == *times;
-    let same = capped(&rights) == capped(&cart.terms.rights) && given.iter().all(knows);
+    let same = capped(&rights) == capped(&cart.terms.rights)
+        && given.iter().all(knows)
+        && offers == cart.offers;
     (!same || standing.is_some()).then_some(Event::LimitsKnown {
         cart: cart.id,
         rights,
         given,
+        offers,
         standing,
     })
+}
+
+/// Lowers a sale's limits until it can get the rights to all that it is given, and answers those.
+fn within_rights(
+    cart: &mut Cart,
+    book: &CompiledBook,
+    limited: &[(&PromotionId, &PromotionLimits)],
+    ctx: &Context<'_>,
+) -> Vec<Demand> {
+    if ctx.rights.is_sole() || limited.is_empty() || planted::is("limit-overlooked") {
+        return Vec::new();
+    }
+    // Less of one promotion can mean more of another. Each round lowers a limit, so this ends.
+    loop {
+        let totals = price(cart, book, ctx.now, ctx.reference.settings().currency);
+        let (mut cover, mut all, mut is_covered) = (Cover::default(), Vec::new(), true);
+        for (id, limits) in limited {
+            for demand in uses(cart, &totals, &id.0, limits) {
+                if let Err((missing, _)) = cover.meet(&demand, &cart.rights, ctx) {
+                    let most = u32::try_from(demand.right.units - missing).unwrap_or(0);
+                    let limit = cart.terms.rights.entry(id.0.clone()).or_insert(u32::MAX);
+                    is_covered &= *limit <= most;
+                    *limit = most.min(*limit);
+                }
+                all.push(demand);
+            }
+        }
+        if is_covered {
+            return all;
+        }
+    }
+}
+
+/// What a sale uses of each limit of a promotion.
+fn uses(cart: &Cart, totals: &Totals, id: &str, limits: &PromotionLimits) -> Vec<Demand> {
+    let times: i64 = totals
+        .times()
+        .filter(|(of, _)| *of == id)
+        .map(|(_, times)| i64::from(times))
+        .sum();
+    let parts = totals
+        .promotions
+        .iter()
+        .filter(|part| part.promotion == id && part.times > 0);
+    let worth = parts.map(|part| part.amount.minor()).sum();
+    let (day, customer) = (Some(&cart.day), cart.customer.as_ref().map(|(id, ..)| id));
+    let scopes = [
+        (limits.store, None, None),
+        (limits.day, day, None),
+        (customer.and(limits.customer), None, customer),
+        (customer.and(limits.customer_day), day, customer),
+    ];
+    let used = scopes
+        .into_iter()
+        .filter(|_| times > 0)
+        .filter_map(|(limit, day, customer)| {
+            let what = Scarce::Offer {
+                limit: limit?,
+                promotion: id.to_owned(),
+                day: day.cloned(),
+                customer: customer.cloned(),
+            };
+            Some(Demand::new(what, times, worth))
+        });
+    used.collect()
 }

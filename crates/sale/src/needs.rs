@@ -1,5 +1,5 @@
-//! Data that a decision needs from outside the store: the weight on the lane's scale, and head office's answer
-//! about returned goods.
+//! What a decision needs from outside the register: the weight on the scale, head office's answer about returned
+//! goods, a right from the store, a sibling's newest entries.
 //!
 //! A decision never waits. It notes what is missing and continues with what is known; if anything was missing,
 //! the result is [`Undecided::Needs`], so that all of it is fetched at once and the command is decided again.
@@ -13,16 +13,26 @@ use std::collections::BTreeMap;
 use money::Quantity;
 use serde::{Deserialize, Serialize};
 
-use crate::{Cart, CartId, CartPhase, Context, Event, Line, ReceiptCode, Refusal, Register};
+use crate::{
+    Cart, CartId, CartPhase, Context, Event, Line, ReceiptCode, Refusal, Register, Right, Scarce,
+    Shortage,
+};
 
 /// How often one command may return needs. After that it does without.
-const ROUNDS_MAX: usize = 3;
+const ROUNDS_MAX: usize = 5;
 
 /// Something that has to be fetched before a command can be decided.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Need {
     /// The weight of what is on the lane's scale.
     Weight,
+    /// A share of something scarce.
+    Right(Right),
+    /// What other stores have of a balance, or did with a coupon. It is awaited if the command would be
+    /// refused without it.
+    Elsewhere { what: Scarce, is_awaited: bool },
+    /// The newest entries of the lane with this number.
+    Journal(u32),
     /// Head office's data about a receipt, by its code ([`ReceiptCode::full`]): the whole receipt if another
     /// store sold the goods, and what was returned in other stores.
     Receipt(String),
@@ -74,6 +84,7 @@ pub struct Lookups {
     done: Vec<Need>,
     rounds: usize,
     weight: Option<Quantity>,
+    shortages: Vec<(Scarce, Shortage)>,
     lacking: RefCell<Vec<Need>>,
 }
 
@@ -84,6 +95,11 @@ impl Lookups {
         self.done.extend(needs);
         self.rounds += 1;
         self.weight = weight.or(self.weight);
+    }
+
+    /// Records that the store granted less of something than was needed.
+    pub fn denied(&mut self, what: Scarce, why: Shortage) {
+        self.shortages.push((what, why));
     }
 
     fn need(&self, need: Need) {
@@ -113,6 +129,59 @@ impl Context<'_> {
         let lookups = self.lookups?;
         lookups.need(Need::Weight);
         lookups.weight
+    }
+
+    /// Asks the store for a right; answers why it was denied, if it was.
+    pub(crate) fn needs_right(&self, right: &Right) -> Option<Shortage> {
+        let lookups = self.lookups?;
+        let denied = lookups
+            .shortages
+            .iter()
+            .rfind(|(what, _)| *what == right.what);
+        // Of what can be divided, the store has already granted all that it could.
+        if denied.is_none() || !right.is_divisible() {
+            lookups.need(Need::Right(right.clone()));
+        }
+        denied.map(|(_, why)| why.clone())
+    }
+
+    /// Asks head office for something that is good in every store; answers whether another store may have it.
+    pub(crate) fn needs_from_chain(&self, what: Scarce, is_awaited: bool) -> bool {
+        if self.in_training || !self.queries.is_chain_wide(&what) {
+            return false;
+        }
+        let is_elsewhere = self.queries.is_elsewhere(&what);
+        if let Some(lookups) = self.lookups {
+            lookups.need(Need::Elsewhere { what, is_awaited });
+        }
+        is_elsewhere
+    }
+
+    /// Has other stores hand over a balance of which too little is here.
+    pub(crate) fn needs_balance(&self, what: Scarce, can_pay: bool) -> Result<(), Refusal> {
+        let name = what.name();
+        if self.needs_from_chain(what, !can_pay) && !can_pay {
+            let what = name.said(self.reference.settings().language);
+            return Err(Refusal::BalanceElsewhere { what });
+        }
+        Ok(())
+    }
+
+    /// Has head office keep a single-use coupon for this store.
+    pub(crate) fn needs_coupon(&self, coupon: &str) -> Result<(), Refusal> {
+        let coupon = coupon.to_owned();
+        if self.needs_from_chain(Scarce::Coupon(coupon.clone()), false) {
+            return Err(Refusal::CouponElsewhere { coupon });
+        }
+        Ok(())
+    }
+
+    /// Fetches a lane's newest entries; answers whether that was done.
+    pub(crate) fn needs_journal(&self, lane: u32) -> bool {
+        self.lookups.is_none_or(|lookups| {
+            lookups.need(Need::Journal(lane));
+            lookups.done.contains(&Need::Journal(lane))
+        })
     }
 
     /// Looks up a receipt at head office, by what was typed or scanned.

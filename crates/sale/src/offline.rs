@@ -78,7 +78,7 @@ pub(crate) fn take(
     ctx: &Context<'_>,
 ) -> CardAnswer {
     let settings = ctx.reference.settings();
-    match may_take(register, ask, &approval, &settings.offline_cards, ctx) {
+    match may_take(register, ask, &approval, &settings.offline_cards) {
         Ok(()) => CardAnswer::Approved { approval },
         Err(why) => CardAnswer::Declined {
             reason: format!("the acquirer cannot be reached{why}"),
@@ -91,7 +91,6 @@ fn may_take(
     ask: &CardAsk,
     approval: &CardApproval,
     limits: &OfflineCards,
-    ctx: &Context<'_>,
 ) -> Result<(), String> {
     let CardWork::Pay { amount, tip } = &ask.work else {
         return Err(String::new());
@@ -109,7 +108,8 @@ fn may_take(
     }
     let (payments, sum) = waiting(register);
     let sum = Money::from_minor(sum.saturating_add(asked.minor()), asked.currency());
-    match ctx.rights.may_take_offline(limits, payments + 1, sum) {
+    // Each lane has a fixed share of this risk, so it asks nobody.
+    match payments < limits.payments_max && sum.minor() <= limits.sum_max(sum.currency()) {
         true => Ok(()),
         false => Err(": this lane has taken as much without it as it may".to_owned()),
     }

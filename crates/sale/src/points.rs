@@ -4,8 +4,6 @@
 //! Balances are kept together with those of credit notes, under a key that no note can have, and are counted in
 //! points. Returned goods take back the points that they earned, in proportion to their price; if the customer
 //! has already spent them, the balance becomes negative.
-//!
-//! A lane that is cut off from the store accepts no points ([`crate::Rights::may_spend`]).
 
 use std::collections::BTreeMap;
 
@@ -127,13 +125,13 @@ pub(crate) fn spend(
     };
     let points = steps.saturating_mul(step);
     if steps <= 0 || points > has {
+        if due.minor() >= worth.worth_minor {
+            ctx.needs_balance(crate::Scarce::Points(customer), false)?;
+        }
         return Err(Refusal::PointsTooFew {
             points: has,
             step: worth.step,
         });
-    }
-    if !ctx.rights.may_spend(&points_key(&customer), points) {
-        return Err(Refusal::PointsCutOff);
     }
     Ok(Tender::Points {
         customer,

@@ -138,6 +138,9 @@ pub(crate) fn alone(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) ->
         None => SoldAt::of(&ctx.reference.settings(), ctx.lane_number),
     };
     Cart {
+        offers: Vec::new(),
+        rights: Vec::new(),
+        turn: 0,
         id: CartId {
             lane: ctx.lane,
             number: register.carts + 1,

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::counting::move_others;
 use crate::tally::cash_effect;
 use crate::{
-    BusinessDay, Cards, CartId, CustomerSnapshot, Event, Line, LocalTime, OverrideReason, PostVoid,
-    Receipt, SavedDocument, SignatureChain, Tally, Tender, Terms, Training, WrongPins, card,
-    signing, suspend, terms,
+    BusinessDay, Cards, CartId, CustomerSnapshot, Demand, Event, Line, LocalTime, OverrideReason,
+    PostVoid, Receipt, Right, SavedDocument, SignatureChain, Tally, Tender, Terms, Training,
+    WrongPins, card, signing, suspend, terms,
 };
 
 /// Who is signed in.
@@ -68,6 +68,15 @@ pub struct Cart {
     /// The receipt that it voids. It starts with the refund and never sells.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voids: Option<Box<PostVoid>>,
+    /// What its price uses of limited promotions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub offers: Vec<Demand>,
+    /// What is set aside for it of scarce things.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rights: Vec<Right>,
+    /// How often it was taken over.
+    #[serde(default, skip_serializing_if = "terms::is_plain")]
+    pub turn: u32,
 }
 
 /// A cash drawer in use.
@@ -147,6 +156,8 @@ pub struct Register {
     /// Number of the last slip of a suspended sale.
     #[serde(default)]
     pub slips: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub risked: Option<crate::DayRisk>,
     /// How many customers were added here.
     #[serde(default, skip_serializing_if = "terms::is_plain")]
     pub customers: u64,
@@ -200,6 +211,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::CartVoided { .. }
         | Event::Completed { .. }
         | Event::Suspended { .. }
+        | Event::Surrendered { .. }
         | Event::Resumed { .. } => evolve_sale(register, event),
         Event::LineAdded { cart, .. }
         | Event::QuantityChanged { cart, .. }
@@ -220,6 +232,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::TenderQuoted { cart, .. }
         | Event::Requoted { cart, .. }
         | Event::LimitsKnown { cart, .. }
+        | Event::RightsHeld { cart, .. }
         | Event::RefundOtherwise { cart, .. }
         | Event::TendersReturned { cart } => {
             if let Some(open) = register.cart.as_mut().filter(|open| open.id == *cart) {
@@ -312,6 +325,9 @@ fn evolve_sale(register: &mut Register, event: &Event) {
                 slip_secret: None,
                 refund_otherwise: None,
                 voids: voids.clone(),
+                offers: Vec::new(),
+                rights: Vec::new(),
+                turn: 0,
             });
         }
         Event::CartVoided { cart, .. } => close(register, *cart),
@@ -325,6 +341,7 @@ fn evolve_sale(register: &mut Register, event: &Event) {
             register.slips = suspend::number_on(slip).unwrap_or(register.slips);
             close(register, open.id);
         }
+        Event::Surrendered { open, .. } => close(register, open.id),
         Event::Resumed { open, .. } => register.cart = Some(open.as_ref().clone()),
         _ => {}
     }
@@ -379,6 +396,7 @@ fn evolve_training(register: &mut Register, event: &Event) {
 
 /// Adds the event to the sums of the period and to what should be in the drawer.
 fn tally(register: &mut Register, event: &Event) {
+    crate::rights::count_risks(&mut register.risked, event);
     if Tally::counts(event) {
         Arc::make_mut(&mut register.period).add(event);
     }
@@ -392,7 +410,7 @@ fn close(register: &mut Register, cart: CartId) {
     register.cart.take_if(|open| open.id == cart);
 }
 
-fn evolve_cart(cart: &mut Cart, event: &Event) {
+pub(crate) fn evolve_cart(cart: &mut Cart, event: &Event) {
     match event {
         Event::LineAdded { line, .. } => cart.lines.push(line.clone()),
         Event::QuantityChanged { line, .. }
@@ -451,6 +469,11 @@ fn evolve_cart(cart: &mut Cart, event: &Event) {
             if cart.tenders.is_empty() && cart.voids.is_none() {
                 cart.phase = CartPhase::Selling;
             }
+        }
+        Event::RightsHeld { rights, .. } => cart.rights.clone_from(rights),
+        Event::LimitsKnown { offers, .. } => {
+            cart.offers.clone_from(offers);
+            terms::evolve(&mut cart.terms, event);
         }
         _ => terms::evolve(&mut cart.terms, event),
     }

@@ -14,7 +14,8 @@ use promotions::{CompiledBook, changes_between};
 
 use crate::decide::{Decision, bounded_cost, selling};
 use crate::price::{basket_of, shopper_of};
-use crate::{Cart, Context, Event, Line, LocalTime, Refusal, Register, limits, price, terms};
+use crate::register::evolve_cart;
+use crate::{Cart, Context, Event, Line, LocalTime, Refusal, Register, limits, price};
 
 /// A cart and its promotions when payment begins.
 pub(crate) struct Quoted<'a> {
@@ -28,7 +29,7 @@ impl Quoted<'_> {
     /// Checks the remaining limits of promotions once more.
     fn look_at_limits(&mut self, ctx: &Context<'_>) {
         if let Some(event) = limits::known(&self.cart, self.book, ctx) {
-            terms::evolve(&mut self.cart.to_mut().terms, &event);
+            evolve_cart(self.cart.to_mut(), &event);
             self.events.push(event);
         }
     }

@@ -188,10 +188,7 @@ fn return_line(
         Some(text) => parse_quantity(text, source.quantity.unit())?,
         None => quantity(left, source.quantity.unit()),
     };
-    let may = left > 0
-        && quantity.milli() <= left
-        && ctx.rights.may_refund(id, asked.line, quantity.milli());
-    if !may {
+    if left <= 0 || quantity.milli() > left {
         return Err(Refusal::AlreadyReturned {
             description: source.description.clone(),
             left: quantity_text(left.max(0), source.quantity.unit()),

@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 
-use crate::{BusinessDay, Cart, CartId, LaneAtClose, PromotionUses, PurchaseHistory, SoldReceipt};
+use crate::{
+    BusinessDay, Cart, CartId, LaneAtClose, LaneId, OpenSale, PromotionUses, PurchaseHistory,
+    Scarce, SoldReceipt,
+};
 
 /// What the lanes of the store did, as far as this lane knows: what the store has applied, and
 /// entries on this lane that are not applied yet, its own and copies of its siblings'.
@@ -17,6 +20,46 @@ pub trait StoreQueries {
     fn doubts_date(&self) -> bool {
         false
     }
+    /// The units of something scarce that no receipt has spent.
+    fn supply(&self, _what: &Scarce) -> i64 {
+        1
+    }
+
+    /// Whether other stores accept the same thing.
+    fn is_chain_wide(&self, _what: &Scarce) -> bool {
+        false
+    }
+
+    /// Whether another store has a coupon, or may still hold a part of a balance.
+    fn is_elsewhere(&self, _what: &Scarce) -> bool {
+        false
+    }
+
+    /// The slip of an order that has reserved an item, and the thousandths that all orders have.
+    fn ordered(&self, _item: &ItemId) -> Option<(String, i64)> {
+        None
+    }
+
+    /// The next entry of each journal that this lane holds.
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
+    }
+
+    /// The open sale of the lane with this number, unless it was taken over.
+    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
+        None
+    }
+
+    /// The number of the lane that took a sale over, once the store has agreed on that.
+    fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {
+        None
+    }
+
+    /// Whether a request to a card terminal went to another lane with its sale, or came from one.
+    fn is_card_shared(&self, ask: &crate::CardAsk) -> bool {
+        ask.inherited.is_some()
+    }
+
     /// The suspended sale of a slip, unless it was resumed.
     fn suspended(&self, slip: &str) -> Option<Cart>;
     /// Receipts of this lane that have not reached the store yet.

@@ -1,11 +1,11 @@
 //! Suspended sales, which any lane can resume.
 //!
-//! The event contains the whole sale, so any lane that has it can continue. Two disconnected lanes could both
-//! resume the same sale; the store's books find that and report it to a person.
+//! The event contains the whole sale, so any lane that has it can continue. Resuming it takes a right, so only
+//! one lane does.
 //!
 //! A sale can also be saved as a document: a quote, whose prices are valid until a day, or an order that a
 //! customer collects. Both are suspended in the same way, with what was paid so far, and resumed to complete
-//! the sale. A quote that is resumed after its day gets current prices.
+//! the sale. A quote that is resumed after its day gets current prices. An order reserves what is in stock.
 
 use catalog::Permission;
 use money::Money;
@@ -180,6 +180,7 @@ pub(crate) fn resume(
     let mut events = vec![Event::Resumed {
         slip: slip.to_owned(),
         open: Box::new(open),
+        from: None,
         by: who.id(),
         at: ctx.now,
     }];

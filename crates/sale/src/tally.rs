@@ -150,6 +150,7 @@ impl Tally {
                 | Event::PriceOverridden { .. }
                 | Event::TaxOverridden { .. }
                 | Event::Suspended { .. }
+                | Event::Surrendered { .. }
                 | Event::Resumed { .. }
                 | Event::Approved { .. }
                 | Event::NoSale { .. }
@@ -168,7 +169,7 @@ impl Tally {
             Event::LineVoided { .. } => self.voided_lines += 1,
             Event::PriceOverridden { .. } => self.price_overrides += 1,
             Event::TaxOverridden { .. } => self.tax_overrides += 1,
-            Event::Suspended { .. } => {
+            Event::Surrendered { .. } | Event::Suspended { .. } => {
                 self.suspended += 1;
                 self.set_aside = self.set_aside.saturating_add(cash_effect(event));
             }
@@ -361,7 +362,7 @@ pub(crate) fn cash_effect(event: &Event) -> i64 {
         },
         // What was paid so far stays in this drawer, whichever lane completes the sale.
         Event::Suspended { .. } if planted::is("cash-put-aside-forgotten") => 0,
-        Event::Suspended { open, .. } => cash_of(&open.tenders),
+        Event::Surrendered { open, .. } | Event::Suspended { open, .. } => cash_of(&open.tenders),
         Event::Resumed { open, .. } => -cash_of(&open.tenders),
         _ => 0,
     }

@@ -342,18 +342,18 @@ pub(crate) fn take_coupon(
             coupon: coupon.to_string(),
         });
     }
-    if let Some(own) = coupon.single() {
-        if let Some(receipt) = ctx.queries.coupon_used(&own) {
-            return Err(Refusal::CouponUsed {
-                coupon: own,
-                receipt,
-            });
-        }
-        if !ctx.rights.may_spend(&own, 1) {
-            return Err(Refusal::CouponCutOff { coupon: own });
-        }
+    if let Some(own) = coupon.single()
+        && let Some(receipt) = ctx.queries.coupon_used(&own)
+    {
+        return Err(Refusal::CouponUsed {
+            coupon: own,
+            receipt,
+        });
     }
     crate::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
+    if let Some(own) = coupon.single() {
+        ctx.needs_coupon(&own)?;
+    }
     with_cart(register, ctx, |cart| Event::CouponTaken { cart, coupon })
 }
 

@@ -13,7 +13,7 @@ use crate::decide::{Decision, decide_here};
 use crate::people::Who;
 use crate::suspend::is_slip;
 use crate::{
-    Command, Context, Event, LocalRights, LocalTime, PayWith, Refusal, Register, SignatureChain,
+    Command, Context, Event, LocalTime, PayWith, Refusal, Register, Rights, SignatureChain,
 };
 
 /// A lane in training.
@@ -83,7 +83,7 @@ pub(crate) fn decide(
     let ctx = Context {
         terminal: None,
         in_training: true,
-        rights: &LocalRights,
+        rights: Rights::SOLE,
         ..*ctx
     };
     let events = decide_here(&training.register, who, command, &ctx)?;
@@ -109,6 +109,7 @@ fn reaches_beyond(command: &Command) -> bool {
         | Command::Suspend
         | Command::Keep { .. }
         | Command::Resume { .. }
+        | Command::TakeOver { .. }
         | Command::CancelCard
         | Command::LeaveCard { .. } => true,
         Command::Tender { with, .. } => matches!(with, PayWith::Card { .. }),

@@ -167,7 +167,7 @@ impl Line {
     }
 
     /// The refund in minor units; 0 for a line that sells.
-    fn given_back_minor(&self) -> i64 {
+    pub(crate) fn given_back_minor(&self) -> i64 {
         let Some(of) = &self.detail.returned else {
             return 0;
         };
@@ -185,7 +185,7 @@ impl Receipt {
     }
 }
 
-fn given(line: &Line) -> Option<(String, i64)> {
+pub(crate) fn given(line: &Line) -> Option<(String, i64)> {
     match &line.unreceipted()?.from {
         Returner::Empties => None,
         from => Some((from.key(), line.given_back_minor())),
@@ -222,10 +222,7 @@ fn within_limits(
             left: Money::from_minor(left, settings.currency),
         });
     }
-    match ctx.rights.may_spend(&key, asked) {
-        true => Ok(()),
-        false => Err(Refusal::ReturnCutOff),
-    }
+    Ok(())
 }
 
 fn least_left(

@@ -146,19 +146,14 @@ fn may_be_voided(
 fn why_not(register: &Register, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
     let receipt = &sold.receipt;
     let takes_back = |line: &Line| line.detail.returned.is_some() && !is_empties(line);
-    let has_right = |line: &Line| {
-        let milli = line.quantity.milli();
-        ctx.rights.may_refund(&receipt.id, line.number, milli)
-    };
+
     if sold.is_others {
         Some(Reason::OtherStores)
     } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(takes_back) {
         Some(Reason::TakesBack)
     } else if receipt.day != drawer::day(register, ctx) {
         Some(Reason::OfDay(receipt.day.0.clone()))
-    } else if sold.returned_milli.values().any(|milli| *milli > 0)
-        || !receipt.lines.iter().all(has_right)
-    {
+    } else if sold.returned_milli.values().any(|milli| *milli > 0) {
         Some(Reason::CameBack)
     } else if receipt.tenders.iter().any(Tender::is_charged_later) {
         Some(Reason::ChargedLater)
@@ -172,7 +167,7 @@ fn is_empties(line: &Line) -> bool {
     from == Some(&Returner::Empties)
 }
 
-/// Money that the receipt put onto a gift card or credit note and that is spent, or may be.
+/// Money that the receipt put onto a gift card or credit note and that is spent.
 fn spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
     let mut added: BTreeMap<String, i64> = BTreeMap::new();
     for (key, minor) in receipt.credit_moves() {
@@ -183,12 +178,8 @@ fn spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
     loaded.find_map(|(key, minor)| {
         let number = gift_cards::gift_card_of(&key).unwrap_or(&key).to_owned();
         let held = ctx.queries.credit_minor(&key).unwrap_or(0);
-        if held < minor {
-            let left = Money::from_minor(held.max(0), receipt.change.currency());
-            return Some(Reason::SpentSince { number, left });
-        }
-        let may_spend = ctx.rights.may_spend(&key, minor);
-        (!may_spend).then_some(Reason::MayBeSpent(number))
+        let left = Money::from_minor(held.max(0), receipt.change.currency());
+        (held < minor).then_some(Reason::SpentSince { number, left })
     })
 }
 

@@ -1,9 +1,7 @@
 //! Credit notes and vouchers: numbered papers that pay like money.
 //!
-//! A credit note is a debt of the store to its bearer, and can be spent in parts. A lane that is cut off from
-//! the store accepts none ([`crate::Rights::may_spend`]), because it may be spent elsewhere at the same moment.
-//! A voucher pays once. The store did not issue it and cannot know its value, so every lane accepts it. If two
-//! disconnected lanes take the same one, the books report it to a person.
+//! A credit note is a debt of the store to its bearer, and can be spent in parts. A voucher pays once; the store
+//! did not issue it and cannot know its value.
 
 use money::Money;
 
@@ -113,8 +111,5 @@ pub(crate) fn spend_credit(
     if amount > left || amount.minor() <= 0 {
         return Err(Refusal::CreditTooSmall { left });
     }
-    match ctx.rights.may_spend(&number, amount.minor()) {
-        true => Ok(Tender::StoreCredit { number, amount }),
-        false => Err(Refusal::CreditCutOff),
-    }
+    Ok(Tender::StoreCredit { number, amount })
 }

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use providers::SharedClock;
+use tokio::sync::watch;
 
 use crate::StorageError;
 
@@ -21,13 +22,15 @@ const TRY_EVERY: Duration = Duration::from_millis(500);
 pub struct Room {
     clock: Option<SharedClock>,
     given_up: Arc<AtomicBool>,
+    /// How many writes wait.
+    waiting: watch::Sender<usize>,
 }
 
 impl Room {
     pub fn new(clock: SharedClock) -> Room {
         Room {
             clock: Some(clock),
-            given_up: Arc::default(),
+            ..Room::default()
         }
     }
 
@@ -44,11 +47,18 @@ impl Room {
         match &self.clock {
             Some(clock) if may_pass && !self.is_given_up() => {
                 tracing::error!("{error}. It is written as soon as the disk takes it");
+                self.waiting.send_modify(|writes| *writes += 1);
                 clock.sleep(TRY_EVERY).await;
+                self.waiting.send_modify(|writes| *writes -= 1);
                 !self.is_given_up()
             }
             _ => false,
         }
+    }
+
+    /// How many writes wait for the disk, whenever that changes.
+    pub fn waiting(&self) -> watch::Receiver<usize> {
+        self.waiting.subscribe()
     }
 
     /// Lets every write that waits, now or later, fail: the lane closes.

@@ -2,7 +2,9 @@
 
 use async_trait::async_trait;
 use ledger::StoreId;
-use wire::{HoldReturn, HqAck, HqBatch, HqPublication, HqReceipt, ReturnHeld};
+use wire::{
+    HoldReturn, HqAck, HqBatch, HqPublication, HqReceipt, HqRights, HqRightsRequest, ReturnHeld,
+};
 
 /// The way to head office: HTTP in a shop, a simulated WAN in the simulator.
 #[async_trait]
@@ -35,6 +37,14 @@ pub trait HqLink: Send + Sync + 'static {
         store: StoreId,
         keep: HoldReturn,
     ) -> Result<ReturnHeld, HqLinkError>;
+
+    /// Asks about gift cards, points and coupons. An exchange may be kept open for seconds, until there is something
+    /// to do.
+    async fn rights(
+        &self,
+        store: StoreId,
+        request: HqRightsRequest,
+    ) -> Result<HqRights, HqLinkError>;
 }
 
 /// Why a batch was not acknowledged, or a question not answered, in words for a person at a lane.

@@ -121,7 +121,11 @@ pub fn run(scenario: &SaleScript, till: &mut dyn Till) -> Vec<String> {
     };
     match done {
         Ok(events) => {
-            let got: Vec<String> = events.iter().map(show).collect();
+            // Only a real lane has rights to journal.
+            let told = events
+                .iter()
+                .filter(|event| !matches!(event, Event::RightsHeld { .. }));
+            let got: Vec<String> = told.map(show).collect();
             said(
                 &mut wrong,
                 "then",

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use catalog::Record;
-use ledger::{CartId, Entry, Epoch, LaneId, Seq, StoreId};
+use ledger::{CartId, Entry, Epoch, LaneId, Seq, StoreId, Transfer};
 use sale::ReturnedGoods;
 use serde::{Deserialize, Serialize};
 
@@ -93,6 +93,8 @@ pub struct HqPublish {
 pub struct HqPublication {
     pub number: u64,
     pub author: String,
+    /// By head office's clock.
+    pub at_ms: u64,
     pub records: Vec<HqRecord>,
 }
 
@@ -137,4 +139,40 @@ pub struct HoldReturn {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReturnHeld {
     pub goods: Vec<ReturnedGoods>,
+}
+
+/// The most transfers of each direction in one message.
+pub const HQ_TRANSFERS_MAX: usize = 100;
+
+/// A store's question about what is good in every store of the chain. Asking twice does no harm.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HqRightsRequest {
+    /// Are there other stores?
+    Probe,
+    /// Have the other stores hand this balance over.
+    Recall(String),
+    /// Has that happened?
+    Recalled(String),
+    /// Keep this single-use coupon for me for a while.
+    Coupon(String),
+    /// This is what I have done of the last answer. What am I to give and take now?
+    Exchange {
+        given: Vec<Transfer>,
+        taken: Vec<Transfer>,
+    },
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HqRights {
+    pub has_other_stores: bool,
+    /// Whether another store has the coupon, or has yet to hand over the balance.
+    pub is_elsewhere: bool,
+    pub give: Vec<Transfer>,
+    pub take: Vec<Transfer>,
+}
+
+impl HqRights {
+    pub fn has_transfers(&self) -> bool {
+        !self.give.is_empty() || !self.take.is_empty()
+    }
 }

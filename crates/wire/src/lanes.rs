@@ -66,6 +66,11 @@ pub enum LaneRequest {
     },
     /// Print this for me.
     Print(HandedPaper),
+    /// What do you hold of this lane's journal from here on?
+    Entries {
+        lane: LaneId,
+        from: Seq,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -102,6 +107,7 @@ pub enum LaneResponse {
     },
     /// The paper is kept until it is printed, also where it was handed over before.
     PaperKept,
+    Entries(Vec<Entry>),
 }
 
 /// A paper that one lane's printer does not print, for that of another lane.

@@ -12,8 +12,9 @@ mod lanes;
 pub use codec::{MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, encode};
 pub use hq::{
     HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_PUBLICATION_BYTES_MAX,
-    HQ_PUBLICATION_RECORDS_MAX, HQ_STORES_NAMED_MAX, HoldReturn, HqAck, HqBatch, HqEntry, HqFound,
-    HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, ReturnHeld,
+    HQ_PUBLICATION_RECORDS_MAX, HQ_STORES_NAMED_MAX, HQ_TRANSFERS_MAX, HoldReturn, HqAck, HqBatch,
+    HqEntry, HqFound, HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, HqRights,
+    HqRightsRequest, ReturnHeld,
 };
 pub use lanes::{
     Frame, HandedPaper, Heads, Hello, JoinRefusal, JoinRequest, LaneContact, LaneRequest,

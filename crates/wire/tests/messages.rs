@@ -100,6 +100,10 @@ fn asks() -> Vec<LaneRequest> {
             by: approver,
         },
         LaneRequest::Print(paper),
+        LaneRequest::Entries {
+            lane: LANE,
+            from: 300,
+        },
     ]
 }
 
@@ -194,6 +198,7 @@ fn answers() -> Vec<LaneResponse> {
             refused: Some("That is not asked for any more.".to_owned()),
         },
         LaneResponse::PaperKept,
+        LaneResponse::Entries(vec![entry()]),
     ];
     answers.extend(verdicts().into_iter().map(standing));
     answers
@@ -238,6 +243,7 @@ fn records() -> Vec<HqRecord> {
 fn next() -> HqNext {
     let publication = HqPublication {
         number: 7,
+        at_ms: 0,
         author: "Ada".to_owned(),
         records: records(),
     };
@@ -294,6 +300,39 @@ fn hq_lines() -> [String; 7] {
     ]
 }
 
+fn rights_lines() -> Vec<String> {
+    use wire::{HqRights, HqRightsRequest};
+    let balance = || "USD/gift:G-1".to_owned();
+    let transfers = || {
+        vec![ledger::Transfer {
+            balance: balance(),
+            store: STORE,
+            total: 2000,
+        }]
+    };
+    let requests = [
+        HqRightsRequest::Probe,
+        HqRightsRequest::Recall(balance()),
+        HqRightsRequest::Recalled(balance()),
+        HqRightsRequest::Coupon("SAVE:17".to_owned()),
+        HqRightsRequest::Exchange {
+            given: transfers(),
+            taken: transfers(),
+        },
+    ];
+    assert_complete(&requests);
+    let answer = HqRights {
+        has_other_stores: true,
+        is_elsewhere: true,
+        give: transfers(),
+        take: transfers(),
+    };
+    let lines = requests
+        .iter()
+        .map(|request| written(&format!("HqRightsRequest.{}", variant(request)), request));
+    lines.chain([written("HqRights", &answer)]).collect()
+}
+
 fn written<T: Serialize + DeserializeOwned + PartialEq + Debug>(name: &str, message: &T) -> String {
     let write = |message: &T| encode(message).unwrap();
     line(name, message, write, |bytes| decode(bytes).unwrap())
@@ -306,7 +345,7 @@ fn messages() {
     assert_complete(&verdicts());
     let frames = frames();
     let lines = frames.iter().map(|(name, frame)| written(name, frame));
-    let text: String = lines.chain(hq_lines()).collect();
+    let text: String = lines.chain(hq_lines()).chain(rights_lines()).collect();
     expect_file!["golden/messages.txt"].assert_eq(&text);
 }
 

@@ -64,7 +64,12 @@ fn describe(exception: &Value) -> String {
     if let Ok(Settlement { by, at, decision }) =
         serde_json::from_value(exception["settled"].clone())
     {
-        text += &format!("\n   Settled by employee {by}, {at}: {decision}");
+        let who = if by.starts_with("lane ") {
+            ""
+        } else {
+            "employee "
+        };
+        text += &format!("\n   Settled by {who}{by}, {at}: {decision}");
     }
     text
 }

@@ -1,5 +1,6 @@
 //! `lanemesh hq`: runs a head office until it is asked to stop, or publishes at one.
 
+mod preview;
 mod publish;
 
 use std::net::SocketAddr;

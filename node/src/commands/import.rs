@@ -94,7 +94,8 @@ fn summary_of(report: &Value) -> ImportSummary {
     serde_json::from_value(report["summary"].clone()).unwrap_or_default()
 }
 
-fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
+/// Asks a person before many records change or any loses something.
+pub fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
     let summary = summary_of(preview);
     if summary.changed >= LARGE || !summary.losses.is_empty() {
         eprint!(
@@ -103,7 +104,7 @@ fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
         );
         let mut answer = String::new();
         std::io::stdin().read_line(&mut answer)?;
-        anyhow::ensure!(answer.starts_with(['y', 'Y']), "nothing was imported");
+        anyhow::ensure!(answer.starts_with(['y', 'Y']), "nothing was changed");
     }
     Ok(())
 }

@@ -114,6 +114,10 @@ impl CardTerminal for NexoTerminal {
         &self.name
     }
 
+    fn route(&self) -> String {
+        self.terminal.place()
+    }
+
     fn ask(
         &self,
         ask: &CardAsk,

@@ -27,7 +27,7 @@ use crate::goods::{LIMITS, OWED_MAX_MINOR};
 use crate::scenario::{Cents, Scenario};
 use charges::Charges;
 use receipts::Kept;
-pub use receipts::things_given;
+pub use receipts::{things_given, things_touched};
 
 /// Something that can be given once, or only so much of it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -253,6 +253,8 @@ struct Inner {
     accounts: BTreeMap<Thing, Account>,
     kept: Kept,
     charges: Charges,
+    /// When a sale was paid with points that the store had granted.
+    points_handed: BTreeMap<sale::CartId, CustomerAnswer>,
     /// Whether customers may owe only so much.
     limits_debts: bool,
 }
@@ -286,6 +288,31 @@ impl Accounts {
     /// Charges that do not stand on one receipt, in words.
     pub fn wrong_charges(&self) -> Vec<String> {
         self.lock().charges.wrong()
+    }
+
+    pub fn points_handed(&self, cart: sale::CartId, answer: CustomerAnswer) {
+        self.lock().points_handed.insert(cart, answer);
+    }
+
+    /// The things of which more was given than they ever held, in whatever order.
+    pub fn overdrawn(&self) -> Vec<Thing> {
+        let left = |account: &Account| -> i64 {
+            account
+                .0
+                .iter()
+                .map(|entry| match entry.change {
+                    Change::Added(units) => units,
+                    Change::Given { units, .. } if entry.answer.is_some() => -units,
+                    Change::Given { .. } | Change::Forfeited(_) => 0,
+                })
+                .sum()
+        };
+        self.lock()
+            .accounts
+            .iter()
+            .filter(|(thing, account)| thing.first() + left(account) < 0)
+            .map(|(thing, _)| thing.clone())
+            .collect()
     }
 
     /// A customer was given a finished receipt.

@@ -55,7 +55,7 @@ fn spent(tender: &Tender) -> Option<(Thing, i64)> {
     }
 }
 
-/// What a receipt gives out of, besides limited offers: what its exceptions may be about.
+/// What a receipt gives out of: what its exceptions may be about.
 pub fn things_given(receipt: &Receipt) -> Vec<Thing> {
     let tenders = receipt.tenders.iter().filter_map(spent);
     let spent = tenders
@@ -69,7 +69,20 @@ pub fn things_given(receipt: &Receipt) -> Vec<Thing> {
             Some(of) => Thing::Line((of.receipt.clone(), of.line)),
             None => Thing::Line((receipt.id.clone(), line.number)),
         });
-    spent.chain(coupons(receipt)).chain(lines).collect()
+    let offers = LIMITS
+        .iter()
+        .filter(|limit| given_by(limit.promotion, receipt).1 > 0)
+        .map(|limit| {
+            Thing::Offer(
+                limit.promotion,
+                receipt.customer.clone().filter(|_| !limit.in_store),
+            )
+        });
+    spent
+        .chain(coupons(receipt))
+        .chain(offers)
+        .chain(lines)
+        .collect()
 }
 
 /// The coupons that it used and that can be used once.
@@ -107,7 +120,14 @@ impl Inner {
                     true => Change::Given { units, minor },
                     false => Change::Added(-units),
                 };
-                self.add(thing, change, &receipt.id, answer);
+                // Points are spent when they are handed over: a return after that may take back what is gone.
+                let handed = self
+                    .points_handed
+                    .get(&receipt.cart)
+                    .filter(|_| matches!(thing, Thing::Points(_)) && units > 0)
+                    .cloned();
+                let answer = answer.map(|answer| handed.unwrap_or_else(|| answer.clone()));
+                self.add(thing, change, &receipt.id, answer.as_ref());
             }
         }
         if let Some(earned) = Earned::of(receipt) {
@@ -187,4 +207,23 @@ impl Inner {
             self.add(thing, Change::Given { units, minor }, &receipt.id, answer);
         }
     }
+}
+
+/// What a receipt adds to or gives out of, in words.
+pub fn things_touched(receipt: &Receipt) -> Vec<String> {
+    let loaded = receipt
+        .lines
+        .iter()
+        .filter_map(|line| line.detail.gift_card.clone().map(Thing::GiftCard));
+    let tendered = receipt
+        .tenders
+        .iter()
+        .filter_map(spent)
+        .map(|(thing, _)| thing);
+    let all: BTreeSet<Thing> = things_given(receipt)
+        .into_iter()
+        .chain(loaded)
+        .chain(tendered)
+        .collect();
+    all.iter().map(Thing::to_string).collect()
 }

@@ -42,8 +42,19 @@ impl SimCashier {
 
     /// Up to where the lane holds each journal of the store; nothing while no process runs.
     pub(super) fn holds(&self) -> BTreeMap<LaneId, Head> {
-        let process = self.slot.process();
-        process.map_or_else(BTreeMap::new, |process| process.lane.journal().heads())
+        let Some(process) = self.slot.process() else {
+            return BTreeMap::new();
+        };
+        let mut heads = process.lane.journal().heads();
+        // A copy may arrive before the news that its lane has joined.
+        if let Ok(lanes) = process
+            .lane
+            .read(|tables| ledger::StoreView::new(tables).lanes())
+        {
+            let own = process.lane.identity().lane;
+            heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
+        }
+        heads
     }
 
     /// What the lane was asked last, as its customer was answered just now.

@@ -80,11 +80,7 @@ impl SimCashier {
         let command = Command::Coupon { code };
         match self.ask(command.clone()).await {
             Ok(done) => self.note(&done),
-            Err(
-                Refusal::CouponUsed { .. }
-                | Refusal::CouponTwice { .. }
-                | Refusal::CouponCutOff { .. },
-            ) => {}
+            Err(Refusal::CouponUsed { .. } | Refusal::CouponTwice { .. }) => {}
             Err(refusal) => self.refused(&command, &refusal),
         }
     }

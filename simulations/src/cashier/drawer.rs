@@ -36,6 +36,11 @@ impl Cash {
         }
     }
 
+    /// What was paid stays in the drawer, and the sale goes on elsewhere.
+    pub(super) fn leave_paid(&mut self) {
+        self.paid = 0;
+    }
+
     /// Moves cash as an acknowledged event says.
     pub(super) fn note(&mut self, event: &Event) {
         match event {

@@ -8,7 +8,9 @@
 mod asking;
 mod cards;
 mod drawer;
+mod errands;
 mod paying;
+mod rescue;
 mod returns;
 mod scarce;
 mod slips;
@@ -62,8 +64,12 @@ pub struct SimCashier {
     is_paying: bool,
     /// What the lane held as that began.
     held_at_paying: JournalEnds,
-    /// How often limited promotions could still be given, as the open cart was told.
-    rights: BTreeMap<String, u32>,
+    /// Coupons of the open cart.
+    coupons: usize,
+    /// Whether the customer is a scripted one, whose things nobody else uses.
+    is_scripted: bool,
+    /// The last receipt that the lane printed.
+    printed: Option<Receipt>,
     /// When the lane was last asked for something new.
     asked_at: Instant,
     cash: Cash,
@@ -92,7 +98,9 @@ impl SimCashier {
             customer: None,
             is_paying: false,
             held_at_paying: JournalEnds::new(),
-            rights: BTreeMap::new(),
+            coupons: 0,
+            is_scripted: false,
+            printed: None,
             asked_at: Instant::now(),
             cash: Cash::default(),
             counter,
@@ -114,10 +122,19 @@ impl SimCashier {
             match self.next_visit().await {
                 Some(Visit::Slip(slip)) => self.resume(*slip).await,
                 Some(Visit::Goods(goods)) => self.only_take_back(&goods).await,
+                Some(Visit::Scripted(errand)) => self.run_errand(errand).await,
+                Some(Visit::Rescue(free)) => self.rescue(free).await,
+                None if self
+                    .dice
+                    .chance(self.store.scenario.work.take_overs_permille) =>
+                {
+                    self.doomed_sale().await
+                }
                 None => self.sale().await,
             }
             self.between_customers().await;
         }
+        self.counter = None;
         self.count_drawer().await;
     }
 
@@ -365,6 +382,8 @@ impl SimCashier {
         self.took_back(&receipt, place, held);
         self.was_given(&receipt, place);
         self.carries_away(&receipt, place);
+        self.printed = Some(receipt.clone());
+        self.store.timeline.holds(&self.slot.name, held);
         let sale = Acknowledged { lane, seq, receipt };
         self.store.acknowledge(&self.slot.name, sale);
     }
@@ -374,9 +393,19 @@ impl SimCashier {
         for event in &done.events {
             self.cash.note(event);
             self.note_returns(event);
-            self.note_scarce(event);
+
             match event {
+                Event::CouponTaken { .. } => self.coupons += 1,
+                Event::CouponReturned { .. } => self.coupons -= 1,
+                Event::Tendered {
+                    cart,
+                    tender: sale::Tender::Points { .. },
+                } if !self.store.scenario.takes_risks => {
+                    self.is_paying = true;
+                    self.store.accounts.points_handed(*cart, self.answer());
+                }
                 Event::CartOpened { .. } => {
+                    self.coupons = 0;
                     self.has_cart = true;
                     self.lines.clear();
                 }
@@ -387,6 +416,7 @@ impl SimCashier {
                 }
                 Event::CustomerSet { customer, .. } => self.customer = Some(customer.clone()),
                 Event::Resumed { open, .. } => {
+                    self.coupons = open.terms.coupons.len();
                     self.has_cart = true;
                     self.is_paying = matches!(open.phase, CartPhase::Paying { .. });
                     self.customer = open.customer.as_ref().map(|(id, _, _)| id.clone());

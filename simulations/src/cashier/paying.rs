@@ -5,11 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use api::Done;
 use catalog::{CustomerField, CustomerId};
-use sale::{Command, Event, PayWith, Receipt, Refusal, Tender};
+use sale::{Command, Event, PayWith, Reason, Receipt, Refusal, Tender};
 
 use super::SimCashier;
 use super::cards::question;
+use super::scarce::lacks_right;
 use crate::checks::Check;
 use crate::customers::{JournalEnds, JournalPosition};
 use crate::goods;
@@ -23,20 +25,20 @@ const TENDERS_MAX: usize = 20;
 const NEW_PERMILLE: u64 = 150;
 
 /// What came of a tender.
-enum Tendered {
+pub(super) enum Tendered {
     All,
     /// Something is left to pay.
     Part,
     Refused(Refusal),
 }
 
-fn cash(amount: Option<&str>) -> Command {
+pub(super) fn cash(amount: Option<&str>) -> Command {
     Command::TenderCash {
         amount: amount.map(str::to_owned),
     }
 }
 
-fn paid_with(with: PayWith) -> Command {
+pub(super) fn paid_with(with: PayWith) -> Command {
     Command::Tender { with, amount: None }
 }
 
@@ -69,7 +71,7 @@ impl SimCashier {
     }
 
     /// Somebody wants a number; the lane gives one.
-    async fn signs_up(&mut self) -> Option<CustomerId> {
+    pub(super) async fn signs_up(&mut self) -> Option<CustomerId> {
         let name = format!("Customer of {}", self.slot.name);
         let command = Command::CreateCustomer {
             customer: None,
@@ -90,14 +92,7 @@ impl SimCashier {
         }
         let command = match self.customer.is_some() && self.dice.chance(500) {
             true => Command::PayAccount { amount: None },
-            false => Command::Sell {
-                code: goods::GIFT_CARD.to_owned(),
-                quantity: None,
-                price: None,
-                serial: Some(format!("G-{}-{}", self.slot.name, self.commands)),
-                chosen: Vec::new(),
-                lot: None,
-            },
+            false => goods::gift_card_sale(&format!("G-{}-{}", self.slot.name, self.commands)),
         };
         match self.ask(command.clone()).await {
             Ok(done) => self.note(&done),
@@ -160,8 +155,8 @@ impl SimCashier {
                     }
                     self.pause(NEXT_TENDER_MS).await;
                 }
-                Tendered::Refused(Refusal::AlreadyReturned { .. }) if !self.returns.is_empty() => {
-                    self.give_goods_back().await;
+                Tendered::Refused(refusal) if self.is_about_basket(&refusal) => {
+                    self.does_without().await;
                     return match self.lines.is_empty() {
                         true => self.void_sale().await,
                         false => Box::pin(self.pay()).await,
@@ -179,9 +174,9 @@ impl SimCashier {
     }
 
     /// Hands one tender over, at a lane that holds so much.
-    async fn tender(&mut self, command: &Command, held: &JournalEnds) -> Tendered {
+    pub(super) async fn tender(&mut self, command: &Command, held: &JournalEnds) -> Tendered {
         self.begins_to_return();
-        let done = match self.ask(command.clone()).await {
+        let done = match self.ask_for_scarce(command).await {
             Ok(done) => done,
             Err(refusal) => {
                 if matches!(refusal, Refusal::AlreadyReturned { .. }) && !self.returns.is_empty() {
@@ -192,6 +187,11 @@ impl SimCashier {
             }
         };
         self.note(&done);
+        self.settled(done, held).await
+    }
+
+    /// What came of a command that may have asked the card terminal or finished the sale.
+    pub(super) async fn settled(&mut self, done: Done, held: &JournalEnds) -> Tendered {
         let done = match question(&done) {
             None => done,
             Some(number) => {
@@ -239,24 +239,34 @@ impl SimCashier {
         with
     }
 
+    /// Whether a refusal may be about the returns or coupons in the basket, not about the tender.
+    fn is_about_basket(&self, refusal: &Refusal) -> bool {
+        match refusal {
+            Refusal::AlreadyReturned { .. } => !self.returns.is_empty(),
+            Refusal::CouponUsed { .. } => self.coupons > 0,
+            _ => lacks_right(refusal) && (self.coupons > 0 || !self.returns.is_empty()),
+        }
+    }
+
     /// Whether that may be refused: the customer then pays in another way.
     fn is_usual(&self, refused: &Command, refusal: &Refusal, held: &JournalEnds) -> bool {
         let Command::Tender { with, .. } = refused else {
             return false;
         };
         match (with, refusal) {
-            (PayWith::Points, Refusal::PointsTooFew { .. } | Refusal::PointsCutOff)
-            | (
-                PayWith::Account,
-                Refusal::AccountByAccount | Refusal::AccountLimit { .. } | Refusal::AccountCutOff,
-            )
+            _ if lacks_right(refusal) => true,
+            // Nothing is due, as in an even exchange.
+            (_, Refusal::BadAmount { reason }) => matches!(
+                **reason,
+                Reason::NothingHandedOver | Reason::NothingToCharge
+            ),
+            (PayWith::Points, Refusal::PointsTooFew { .. })
+            | (PayWith::Account, Refusal::AccountByAccount | Refusal::AccountLimit { .. })
             | (
                 PayWith::Voucher { .. },
                 Refusal::VoucherUsed { .. } | Refusal::VoucherTwice { .. },
             )
-            | (_, Refusal::TooManyWrongNumbers { .. })
-            | (PayWith::GiftCard { .. }, Refusal::GiftCardCutOff)
-            | (PayWith::StoreCredit { .. }, Refusal::CreditCutOff) => true,
+            | (_, Refusal::TooManyWrongNumbers { .. }) => true,
             (
                 PayWith::GiftCard { number } | PayWith::StoreCredit { number },
                 Refusal::UnknownGiftCard { .. }
@@ -276,7 +286,7 @@ impl SimCashier {
     /// The customer leaves with gift cards and credit notes.
     pub(super) fn carries_away(&self, receipt: &Receipt, place: JournalPosition) {
         // What the store has no place for nobody else will know.
-        if self.slot.is_apart() {
+        if self.slot.is_apart() || self.is_scripted {
             return;
         }
         let customers = &self.store.customers;

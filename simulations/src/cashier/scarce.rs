@@ -1,77 +1,79 @@
-//! What is scarce in the whole store: promotions that are given only so often, and what gift cards, credit
-//! notes and points are good for. No lane gives more of it than it holds to be there, and one that is cut
-//! off begins to give none.
+//! What a cashier does when a lane cannot give something scarce, and whether the lane had a reason.
 
 use std::time::Duration;
 
-use sale::{Event, Receipt, Tender};
-use tokio::time::Instant;
+use api::Done;
+use sale::{Command, Receipt, Refusal};
+use tokio::time::sleep;
 
 use super::SimCashier;
+use super::asking::approved;
 use crate::checks::Check;
 use crate::customers::JournalPosition;
+use crate::goods;
 
-/// Longer than a lane that hears nobody counts on the quorum that it heard from.
-const NOTICED_AFTER: Duration = Duration::from_secs(3);
+/// Before the cashier tries again what the other lanes have not confirmed yet.
+const AGAIN_AFTER: Duration = Duration::from_millis(300);
+/// How long after a fault lanes may still be finding each other.
+const MENDS_WITHIN_MS: u64 = 30_000;
 
-/// Whether it spends what may be spent elsewhere at the same moment.
-fn is_shared(tender: &Tender) -> bool {
-    let kinds = ["gift-card", "store-credit", "points"];
-    tender.amount().minor() > 0 && kinds.contains(&tender.kind())
+/// Whether a refusal says that the lane lacks a right.
+pub(super) fn lacks_right(refusal: &Refusal) -> bool {
+    is_unconfirmed(refusal)
+        || matches!(refusal, Refusal::InUse { .. } | Refusal::InUseOnSlip { .. })
+}
+
+fn is_unconfirmed(refusal: &Refusal) -> bool {
+    matches!(
+        refusal,
+        Refusal::NotConfirmed { .. }
+            | Refusal::CutOff { .. }
+            | Refusal::RiskNeeded { .. }
+            | Refusal::RiskLimit { .. }
+    )
 }
 
 impl SimCashier {
-    /// Remembers what the open cart was told of promotions, and sees that a lane which is cut off tells it
-    /// of no more.
-    pub(super) fn note_scarce(&mut self, event: &Event) {
-        match event {
-            Event::CartOpened { .. } => self.rights.clear(),
-            Event::Resumed { open, .. } => self.rights.clone_from(&open.terms.rights),
-            Event::LimitsKnown { rights, .. } => {
-                let before = |id: &str| self.rights.get(id).copied().unwrap_or(0);
-                let mut more = rights.iter().filter(|(id, left)| **left > before(id));
-                if let Some((promotion, left)) = more.next()
-                    && self.was_cut_off()
-                {
-                    let what = format!("a lane that is cut off may give {promotion} {left} times");
-                    self.wrong(Check::Limits, what);
-                }
-                self.rights.clone_from(rights);
-            }
-            Event::Tendered { tender, .. } if is_shared(tender) && self.was_cut_off() => {
-                let what = format!("a lane that is cut off takes {tender:?}");
-                self.wrong(Check::Credit, what);
-            }
-            _ => {}
-        }
-    }
-
-    /// Whether the lane had heard nobody for long when it was asked, and cannot agree on anything by itself.
-    fn was_cut_off(&self) -> bool {
-        let Some(since) = self.deaf_since() else {
-            return false;
-        };
-        let votes_alone = self.slot.process().is_none_or(|process| {
-            let view = process.lane.view().borrow().clone();
-            let mut lanes = view.status.lanes.iter();
-            !lanes.any(|lane| lane.voter && !lane.this_lane)
-        });
-        // A process that stood still has yet to notice.
-        let stood_still = self.slot.was_held_up_since(since);
-        since + NOTICED_AFTER <= self.asked_at && !votes_alone && !stood_still
-    }
-
-    /// Since when the lane has heard none of the others; `None` where that cannot be said for sure.
-    fn deaf_since(&self) -> Option<Instant> {
-        let (store, here) = (&self.store, &self.slot.place);
-        let mut since: Option<Instant> = None;
-        for other in store.slots() {
-            if other.place != *here {
-                since = since.max(Some(store.fabric.cut_since(&other.place, here)?));
+    /// Asks for something that may need a right, and follows the hints.
+    pub(super) async fn ask_for_scarce(&mut self, command: &Command) -> Result<Done, Refusal> {
+        let mut answer = self.ask(command.clone()).await;
+        for _ in 0..2 {
+            if let Err(Refusal::NotConfirmed { .. }) = answer {
+                sleep(AGAIN_AFTER).await;
+                answer = self.ask(command.clone()).await;
             }
         }
-        // Somebody who is gone may have been heard a moment ago.
-        since.filter(|_| store.copies().is_empty() && store.gone().is_empty())
+        if let Err(Refusal::RiskNeeded { .. }) = answer
+            && self.store.scenario.takes_risks
+        {
+            let at_risk = Command::AtRisk {
+                command: Box::new(command.clone()),
+                reason: "a regular".to_owned(),
+            };
+            answer = self.ask(approved(goods::MANAGER, at_risk)).await;
+        }
+        if let Err(refusal) = &answer
+            && lacks_right(refusal)
+        {
+            self.store
+                .timeline
+                .note(&self.slot.name, format!("refuses: {refusal}"));
+            let is_whole = !self.store.timeline.was_struck_within(MENDS_WITHIN_MS)
+                && self.store.gone().is_empty()
+                && self.store.copies_met().is_empty();
+            if is_whole && is_unconfirmed(refusal) {
+                self.refused(command, refusal);
+            }
+        }
+        answer
+    }
+
+    /// The customer takes back the goods and coupons that the lane cannot accept.
+    pub(super) async fn does_without(&mut self) {
+        self.give_goods_back().await;
+        for _ in 0..self.coupons {
+            self.must(Command::VoidCoupon { number: 1 }).await;
+        }
     }
 
     /// The lane has given what this receipt says.

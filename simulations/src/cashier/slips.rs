@@ -4,6 +4,7 @@ use api::Done;
 use sale::{Cart, CartPhase, Command, Event, Refusal, Tender};
 
 use super::SimCashier;
+use super::scarce::lacks_right;
 use crate::checks::Check;
 use crate::customers::{JournalPosition, Slip, Visit};
 
@@ -66,7 +67,15 @@ impl SimCashier {
         if self.has_cart {
             return self.store.customers.refused(slip);
         }
-        self.also_elsewhere(|| Visit::Slip(Box::new(slip.clone())));
+        // A copy of a slip is not copied again.
+        if slip.tries == 0 {
+            self.also_elsewhere(|| {
+                Visit::Slip(Box::new(Slip {
+                    tries: 1,
+                    ..slip.clone()
+                }))
+            });
+        }
         let command = match self.dice.chance(500) {
             true => Command::Resume {
                 slip: slip.number.clone(),
@@ -81,7 +90,7 @@ impl SimCashier {
         self.store.customers.ask(&slip.number);
         self.store.accounts.begins_to_take_up(&slip.number);
         self.lines.clear();
-        let answer = self.ask(command.clone()).await;
+        let answer = self.ask_for_scarce(&command).await;
         let paid = answer.is_ok().then(|| (cash(&slip.open), self.answer()));
         self.store.accounts.taken_up(&slip.number, paid);
         match answer {
@@ -106,6 +115,10 @@ impl SimCashier {
                 self.wrong_if(Check::CartSurvives, wrong);
                 let (who, timeline) = (&self.slot.name, &self.store.timeline);
                 timeline.note(who, format!("knows of no slip {}", slip.number));
+                self.store.customers.refused(slip);
+            }
+            Err(refusal) if lacks_right(&refusal) => {
+                self.store.customers.undecided(&slip.number);
                 self.store.customers.refused(slip);
             }
             Err(refusal) => {

@@ -37,6 +37,7 @@ fn is_about(kind: ExceptionKind, thing: &Thing) -> bool {
         ExceptionKind::VoucherUsedTwice => matches!(thing, Thing::Voucher(_)),
         ExceptionKind::CouponUsedTwice => matches!(thing, Thing::Coupon(_)),
         ExceptionKind::AccountOverLimit => matches!(thing, Thing::OnAccount(_)),
+        ExceptionKind::OfferOverLimit => matches!(thing, Thing::Offer(..)),
         // Nothing else that an exception may be about happens to simulated customers.
         _ => false,
     }
@@ -53,7 +54,7 @@ fn is_of_customers(kind: ExceptionKind) -> bool {
     )
 }
 
-/// How many exceptions say what did not happen. More than the scenario accepts are a violation.
+/// How many exceptions say what did not happen. Each is a violation, and so is a missing one.
 pub fn check(store: &Store, exceptions: &[ExceptionRecord], applied: &[(u64, Entry)]) -> u64 {
     let is_wrong = |exception: &&ExceptionRecord| {
         let (kind, message) = (exception.kind, exception.message.to_string());
@@ -65,16 +66,52 @@ pub fn check(store: &Store, exceptions: &[ExceptionRecord], applied: &[(u64, Ent
             let is_it = is_about(kind, &thing) && thing.is_named_in(&message);
             is_it && store.accounts.was_overspent(&thing)
         });
-        is_of_customers(kind) && !happened
+        is_of_customers(kind) && !happened && !has_cause(store, exception)
     };
     let wrong: Vec<&ExceptionRecord> = exceptions.iter().filter(is_wrong).collect();
-    let accepted = store.scenario.expect.false_exceptions_max;
-    for exception in &wrong {
-        let what = format!("this did not happen: {}", exception.message);
-        match wrong.len() as u64 > accepted {
-            true => (store.timeline).violation(Check::AccusedRightly, "store", what),
-            false => store.timeline.note("store", what),
+    // What a lost disk or a copy of one gave away, the store may never hear of.
+    let hears_all = store.gone().is_empty() && store.copies_met().is_empty();
+    for thing in store.accounts.overdrawn().into_iter().filter(|_| hears_all) {
+        if !exceptions
+            .iter()
+            .any(|told| is_about(told.kind, &thing) && thing.is_named_in(&told.message.to_string()))
+        {
+            store.timeline.violation(
+                Check::Reported,
+                "store",
+                format!("too much was given of {thing}, and nobody was told"),
+            );
         }
     }
+    for exception in &wrong {
+        let what = format!("this did not happen: {}", exception.message);
+        store
+            .timeline
+            .violation(Check::AccusedRightly, "store", what);
+    }
     wrong.len() as u64
+}
+
+/// Whether the faults of the run account for an exception that is about no customer.
+fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
+    let strikes = store.timeline.marks().strikes;
+    let struck = |what: &str| strikes.iter().any(|strike| strike.what == what);
+    match exception.kind {
+        // A lane that came back has settled it.
+        ExceptionKind::SaleStranded | ExceptionKind::RightsStranded => {
+            let runs = store
+                .running()
+                .iter()
+                .any(|(_, process)| Some(process.lane.identity().lane) == exception.lane);
+            !strikes.is_empty() && (exception.settled.is_some() || !runs)
+        }
+        ExceptionKind::ClockWrong => {
+            strikes.iter().any(|strike| strike.what.contains("clock"))
+                || store.scenario.clocks.offset_ms_max > 120_000
+        }
+        ExceptionKind::PriceConflict => struck("hq-publishes") && struck("new-prices"),
+        // Nothing is delivered here, so only goods that came back twice are ever in stock.
+        ExceptionKind::StockBelowZero => store.scenario.takes_risks,
+        _ => false,
+    }
 }

@@ -8,7 +8,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use catalog::Reference as _;
 use hq::{ENTRIES_PAGE_MAX, HqStore, TotalsFilter};
 use lane::Lane;
 use ledger::{
@@ -61,9 +60,9 @@ struct Applied {
 }
 
 impl Applied {
-    fn of(entries: Vec<(u64, Entry)>, limits_debts: bool) -> Applied {
+    fn of(entries: Vec<(u64, Entry)>) -> Applied {
         let each = || entries.iter().map(|(_, entry)| entry);
-        let (conflicts, credits) = conflicts::expected(each(), limits_debts);
+        let (conflicts, credits) = conflicts::expected(each());
         Applied {
             receipts: each().filter_map(receipt_of).collect(),
             conflicts,
@@ -243,8 +242,8 @@ fn read_books(
         let entries = applied_entries(&view)?;
         let known = before.map(|before| &before.applied);
         let known = known.filter(|known| known.entries == entries).cloned();
-        let limits_debts = view.settings().account_limit_minor.is_some();
-        let applied = known.unwrap_or_else(|| Arc::new(Applied::of(entries, limits_debts)));
+
+        let applied = known.unwrap_or_else(|| Arc::new(Applied::of(entries)));
         let totals = view.totals()?.into_iter();
         let lanes = view.lanes()?;
         let stock = items
@@ -545,14 +544,7 @@ impl Check<'_> {
         let found: Vec<Option<Conflict>> = books
             .exceptions
             .iter()
-            .filter(|e| {
-                !matches!(
-                    e.kind,
-                    ExceptionKind::LaneMissing
-                        | ExceptionKind::LaneCopied
-                        | ExceptionKind::NotPublished
-                )
-            })
+            .filter(|e| conflicts::KINDS.contains(&e.kind))
             .map(|e| Some((e.kind, e.lane?, e.seq?)))
             .collect();
         self.conflicts(books, &found);

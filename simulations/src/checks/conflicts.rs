@@ -13,6 +13,15 @@ use super::credit::Credits;
 /// A kind of conflict, and the entry that completed it.
 pub type Conflict = (ExceptionKind, LaneId, Seq);
 
+/// The kinds that follow from the entries alone. `accused` judges all kinds by what customers saw.
+pub const KINDS: [ExceptionKind; 5] = [
+    ExceptionKind::SoldOnCopy,
+    ExceptionKind::ResumedTwice,
+    ExceptionKind::ReturnedTwice,
+    ExceptionKind::CouponUsedTwice,
+    ExceptionKind::VoucherUsedTwice,
+];
+
 /// What was sold and came back of the lines of a receipt, in thousandths.
 #[derive(Default)]
 struct Account {
@@ -56,10 +65,7 @@ impl Accounts {
 }
 
 /// The conflicts in applied entries, in their order, and what is kept for customers behind them.
-pub fn expected<'a>(
-    applied: impl Iterator<Item = &'a Entry>,
-    limits_debts: bool,
-) -> (Vec<Conflict>, Credits) {
+pub fn expected<'a>(applied: impl Iterator<Item = &'a Entry>) -> (Vec<Conflict>, Credits) {
     let mut found = Vec::new();
     let mut credits = Credits::default();
     let mut resumed: BTreeSet<String> = BTreeSet::new();
@@ -85,15 +91,7 @@ pub fn expected<'a>(
                 for _ in 0..accounts.count(&receipt) {
                     conflict(ExceptionKind::ReturnedTwice);
                 }
-                let over_limit = credits.over_limit;
-                for _ in 0..credits.count(&receipt) {
-                    conflict(ExceptionKind::CreditOverspent);
-                }
-                for _ in over_limit..credits.over_limit {
-                    if limits_debts {
-                        conflict(ExceptionKind::AccountOverLimit);
-                    }
-                }
+                credits.count(&receipt);
                 for (kind, number) in used_once(&receipt) {
                     if !used.insert(number) {
                         conflict(kind);

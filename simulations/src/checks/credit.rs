@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::goods::OWED_MAX_MINOR;
 use catalog::CustomerId;
 use sale::{Receipt, Tender, account_key, gift_card_key, points_key};
 
@@ -65,13 +64,11 @@ pub struct Credits {
     earned: BTreeMap<String, Earned>,
     /// Thousandths of lines that came back, by receipt.
     returned: BTreeMap<String, BTreeMap<u32, i64>>,
-    /// How often somebody bought on account what was over the limit.
-    pub over_limit: usize,
 }
 
 impl Credits {
-    /// Counts a receipt; gives how often it spends what was not there.
-    pub fn count(&mut self, receipt: &Receipt) -> usize {
+    /// Counts a receipt.
+    pub fn count(&mut self, receipt: &Receipt) {
         for line in &receipt.lines {
             if let Some(of) = &line.detail.returned {
                 let returned = self.returned.entry(of.receipt.clone()).or_default();
@@ -79,28 +76,14 @@ impl Credits {
                 self.take_points_back(&of.receipt);
             }
         }
-        let mut overspent = 0;
-        for (key, added) in moves(receipt) {
-            overspent += usize::from(self.add(key, added));
-        }
-        for (key, owed) in owed(receipt) {
-            self.add(key.clone(), owed);
-            let is_over = owed > 0 && self.held[&key] > OWED_MAX_MINOR;
-            self.over_limit += usize::from(is_over);
+        for (key, added) in moves(receipt).into_iter().chain(owed(receipt)) {
+            *self.held.entry(key).or_default() += added;
         }
         if let Some(earned) = Earned::of(receipt) {
             self.earned.insert(receipt.id.clone(), earned);
             // Its goods may have come back before it did.
             self.take_points_back(&receipt.id);
         }
-        overspent
-    }
-
-    /// Whether that spends what was not there.
-    fn add(&mut self, key: String, added: i64) -> bool {
-        let held = self.held.entry(key).or_default();
-        *held += added;
-        *held < 0 && added < 0
     }
 
     fn take_points_back(&mut self, receipt: &str) {
@@ -173,12 +156,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_spent_beyond_what_is_there_is_found_and_what_is_there_is_compared() {
+    fn what_is_there_is_compared() {
         let mut credits = Credits::default();
-        let mut add = |added| credits.add("G-1".to_owned(), added);
-        assert!(!add(2000) && !add(-1500) && add(-600));
-        // Less than nothing, and nobody spent it.
-        assert!(!add(50));
+        credits.held.insert("G-1".to_owned(), -50);
         let books = |held| BTreeMap::from([("G-1".to_owned(), held), ("G-2".to_owned(), 0)]);
         assert_eq!(credits.against(&books(-50)), None);
         assert!(credits.against(&books(0)).is_some());

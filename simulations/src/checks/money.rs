@@ -83,7 +83,7 @@ impl Ledger {
                 self.put_into_drawer(-paid);
             }
             Event::CartOpened { .. } | Event::CartVoided { .. } => self.paid = 0,
-            Event::Suspended { open, .. } => {
+            Event::Suspended { open, .. } | Event::Surrendered { open, .. } => {
                 self.paid = 0;
                 self.moved.set_aside += cash(&open.tenders);
             }

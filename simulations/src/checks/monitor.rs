@@ -125,6 +125,9 @@ impl Monitor {
         let view = process.lane.view().borrow().clone();
         let status = &view.status;
         store.timeline.sample(&slot.name, sample(status));
+        store
+            .timeline
+            .holds(&slot.name, &process.lane.journal().heads());
         self.look_at_status(store, slot, process, status);
         if status.is_leader {
             let node = process.lane.identity().node;
@@ -403,6 +406,11 @@ fn missing_at(
         let waiting = status.unshared_entries;
         return Some(format!("{waiting} entries of {name} are not applied"));
     }
+    if slot.number() == store.slots()[0].number()
+        && let Some(what) = stuck_right(store, process).or_else(|| store.unfinished_receipt())
+    {
+        return Some(what);
+    }
     let known = status.lanes.len();
     if known < store.running().len() {
         return Some(format!("{name} knows {known} lanes only"));
@@ -426,6 +434,39 @@ fn held_back(lane: &Lane) -> Option<String> {
     };
     let held_back = lane.read(|tables| StoreView::new(tables).held_back_by(gate));
     held_back.ok().flatten()
+}
+
+/// What a running lane still holds of something scarce, although its cashier has finished.
+fn stuck_right(store: &Store, process: &SimProcess) -> Option<String> {
+    let running = Vec::from_iter(
+        store
+            .running()
+            .iter()
+            .map(|(_, process)| process.lane.identity().lane),
+    );
+    let (escrows, totals) = process
+        .lane
+        .read(|tables| {
+            let view = StoreView::new(tables);
+            Ok((view.escrows()?, view.right_totals()?))
+        })
+        .ok()?;
+    if !totals.values().all(ledger::RightTotals::adds_up) {
+        store
+            .timeline
+            .violation(Check::RightsAddUp, "store", format!("{totals:?}"));
+    }
+    let is_stuck = |record: &ledger::EscrowRecord| {
+        record
+            .parts
+            .keys()
+            .filter_map(ledger::Holder::lane)
+            .any(|lane| running.contains(&lane))
+    };
+    escrows
+        .into_iter()
+        .find(is_stuck)
+        .map(|record| format!("a lane still holds {record:?}"))
 }
 
 #[cfg(test)]

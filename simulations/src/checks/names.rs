@@ -60,9 +60,9 @@ checks! {
     ReturnedOnce "returned-once" "P3"
         "no lane takes back what it holds to have come back, nor refuses what nobody brought back";
     Limits "limits" "P3"
-        "no lane gives a promotion more often than it holds that it may, nor begins to while it is cut off";
+        "no lane gives a promotion more often than it holds that it may";
     Credit "credit" "P3"
-        "gift cards, credit notes, points and accounts hold what receipts say, and none is spent by a lane that is cut off";
+        "gift cards, credit notes, points and accounts hold what receipts say";
     NeverOverspent "never-overspent" "P3"
         "gift cards, credit notes, points, receipts, offers and slips give what they hold, and no more";
     ChargedOnce "charged-once" "P3"
@@ -121,6 +121,14 @@ checks! {
         "changes of reference data, reads behind them, and admissions happen in one order that fits the time";
     TogetherIsCurrent "together-is-current" "Raft"
         "a lane that shows itself together with the store does not stay behind it";
+    GoesOn "goes-on" "liveness"
+        "while most lanes work, changes are committed, head office is fed, and a lane that cannot write does not lead";
+    Devices "devices" "P1"
+        "no paper comes out twice without saying so, and no signature stands for two sales";
+    RightsAddUp "rights-add-up" "P3"
+        "granted = spent + held + returned + reclaimed";
+    Reported "reported" "P9"
+        "what was given twice, or paid at a lane that is gone, is before a person";
     ComesToRest "comes-to-rest" "liveness"
         "after the faults: one leader, all lanes caught up, head office complete, nothing waits";
     Starts "starts" "liveness"

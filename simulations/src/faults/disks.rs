@@ -50,6 +50,15 @@ impl Driver {
         slot.device.leave_room(Some(left));
         let note = |what: String| self.store.timeline.note(&slot.name, what);
         note(format!("its disk takes {left} bytes more"));
+        if self.store.scenario.expect.failover_max.is_some() && self.leads(&slot) {
+            // The log's file may have room inside, so no write is taken at all.
+            slot.device.set_errors(Errors {
+                writes_permille: 1000,
+                ..Errors::default()
+            });
+            self.goes_on_without(&slot, end).await;
+            slot.device.set_errors(Errors::default());
+        }
         sleep_until(end).await;
         slot.device.leave_room(None);
         note("its disk has room again".to_owned());

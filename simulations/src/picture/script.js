@@ -263,6 +263,19 @@ function show(what) {
     const s = what.sale;
     title("Sale " + s.receipt);
     list([["printed", when(s.at_ms)], ["lane", s.lane], ["lines", s.lines], ["total", s.total]]);
+    say("Its way through the lanes (looked at every 250 ms):");
+    list(lanes.filter((lane) => lane !== s.lane).map((lane) => [lane, arrival(s, lane)]));
+    const shared = s.things.filter((thing) => receiptsOf(thing).length > 1);
+    if (shared.length) say("It shares these with other receipts:");
+    for (const thing of shared) linkTo(thing, { kind: "thing", at: s.at_ms, thing });
+  } else if (what.kind === "thing") {
+    title(what.thing);
+    const sales = receiptsOf(what.thing);
+    sales.forEach((sale, i) => {
+      linkTo(seconds(sale.at_ms) + ": receipt " + sale.receipt + " at " + sale.lane, { kind: "sale", at: sale.at_ms, sale });
+      for (const earlier of sales.slice(0, i).filter((other) => !(other.known_ms[sale.lane] <= sale.at_ms)))
+        say(sale.lane + " did not know of receipt " + earlier.receipt + " yet, which arrived " + arrival(earlier, sale.lane) + ".");
+    });
   } else {
     const s = what.sample;
     title(what.lane + ": " + WORDS[s.mode]);
@@ -275,6 +288,18 @@ function show(what) {
     const link = element("a", text), item = element("div");
     link.onclick = () => show(target); item.append(link); shown.append(item);
   }
+}
+
+function receiptsOf(thing) { return marks.sales.filter((sale) => sale.things.includes(thing)); }
+
+// When a receipt reached a lane, and the faults that stood in its way.
+function arrival(sale, lane) {
+  const ms = sale.known_ms[lane], [a, b] = [number(sale.lane), number(lane)];
+  if (ms === undefined) return "never as a copy";
+  const between = (s) => s.links.some(([p, q]) => p === a && q === b) || s.lanes.includes(a) || s.lanes.includes(b);
+  const faults = marks.strikes.filter((s) => between(s) && s.from_ms < ms && (s.to_ms ?? end) > sale.at_ms);
+  const isLate = ms - sale.at_ms > 500 && faults.length;
+  return "by " + seconds(ms) + (isLate ? ", held up by " + [...new Set(faults.map((s) => s.what))].join(", ") : "");
 }
 
 function strikeTitle(strike) {
@@ -379,7 +404,7 @@ function begin() {
       const item = element("li", money(overpaid.minor) + " too much: " + overpaid.thing + ", given ");
       overpaid.given.forEach((given, i) => {
         const link = element("a", money(given.minor) + " at " + given.lane + ", " + seconds(given.at_ms));
-        link.onclick = () => { picked = { at: given.at_ms }; draw(); nearLines(given.at_ms); };
+        link.onclick = () => show({ kind: "thing", at: given.at_ms, thing: overpaid.thing });
         item.append(i ? ", " : "", link, " (" + given.paper + ")");
       });
       items.append(item);

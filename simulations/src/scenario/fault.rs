@@ -148,6 +148,19 @@ impl What {
         }
     }
 
+    /// Whether a lane with a new number comes of it.
+    pub fn adds_a_lane(self) -> bool {
+        matches!(
+            self,
+            What::Join
+                | What::WipedDisk
+                | What::CopyJoins
+                | What::CopyAlone
+                | What::SpareMachine
+                | What::MajorityLost
+        )
+    }
+
     pub fn hits_one_lane(self) -> bool {
         match self {
             What::Cut
@@ -305,6 +318,9 @@ pub struct FaultPart {
     /// Exactly which directions are cut, where the seed is not to draw them.
     #[serde(default)]
     pub links: Vec<Link>,
+    /// The lanes that stay together in a split, group by group.
+    #[serde(default)]
+    pub groups: Vec<Vec<usize>>,
     /// By how much a clock is set forward, or back if negative, in milliseconds of its own.
     pub by_ms: Option<i64>,
     /// By how many millionths a clock runs too fast, or too slow if negative.
@@ -325,18 +341,25 @@ impl FaultPart {
     /// Why this fault makes no sense in its scenario, if so.
     pub fn senseless(&self, scenario: &Scenario) -> Option<String> {
         let word = self.what.word();
-        if let When::At(minutes) = self.at {
-            match scenario.opens_at() {
-                None => {
-                    let reason = "an hour of the day needs to know when the store opens: write \
-                                  opens = \"9:00\" at the top";
-                    return Some(reason.to_owned());
-                }
-                Some(opens) if opens > minutes => {
-                    return Some("it begins before the store opens".to_owned());
-                }
-                Some(_) => {}
-            }
+        if let Some(reason) = self.at.senseless(scenario.opens_at()) {
+            return Some(reason.to_owned());
+        }
+        let named = self
+            .cut_links()
+            .into_iter()
+            .flat_map(|link| [link.from, link.to]);
+        let hit = match self.lane {
+            Who::Lane(number) => number,
+            Who::Any | Who::Leader => 1,
+        };
+        if let Some(reason) = named
+            .chain([hit])
+            .find_map(|number| scenario.lacks_lane(number))
+        {
+            return Some(reason);
+        }
+        if !self.groups.is_empty() && (self.what != What::Split || self.groups.len() < 2) {
+            return Some("groups are for a split, such as groups = [[1, 2], [3]]".to_owned());
         }
         if self.again.is_some_and(|again| again.1 == 0) {
             return Some("a fault that comes again needs some time in between".to_owned());
@@ -358,6 +381,22 @@ impl FaultPart {
             return Some("a line that carries nothing is a `cut`".to_owned());
         }
         None
+    }
+
+    /// The directions that `links` and `groups` name.
+    pub fn cut_links(&self) -> Vec<Link> {
+        let mut links = self.links.clone();
+        for group in &self.groups {
+            for &to in self
+                .groups
+                .iter()
+                .flatten()
+                .filter(|lane| !group.contains(lane))
+            {
+                links.extend(group.iter().map(|&from| Link { from, to }));
+            }
+        }
+        links
     }
 
     /// The optional settings that are made, as the file has them.
@@ -382,9 +421,9 @@ impl FaultPart {
 impl fmt::Display for FaultPart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "[[fault]]\nwhat = \"{}\"", self.what.word())?;
-        match self.at {
-            When::After(range) => writeln!(f, "at = {range}")?,
-            When::At(minutes) => writeln!(f, "at = \"{}:{:02}\"", minutes / 60, minutes % 60)?,
+        writeln!(f, "at = {}", self.at)?;
+        if !self.groups.is_empty() {
+            writeln!(f, "groups = {:?}", self.groups)?;
         }
         if self.lasts != SpanRange::default() {
             writeln!(f, "lasts = {}", self.lasts)?;

@@ -6,6 +6,7 @@
 //! word is near, that word.
 
 mod amount;
+mod customer;
 mod error;
 mod fault;
 mod span;
@@ -18,7 +19,9 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use crate::office::Wan;
+use crate::random::Dice;
 pub use amount::Cents;
+pub use customer::{CustomerPart, Deed};
 pub use error::ScenarioError;
 pub use fault::{FaultPart, Link, What, Who};
 use span::minutes_of_day;
@@ -39,6 +42,14 @@ const FILES: &[(&str, &str)] = &[
     scenario!("split-in-two"),
     scenario!("door-busters"),
     scenario!("every-tender"),
+    scenario!("same-instant"),
+    scenario!("split-spenders"),
+    scenario!("take-over"),
+    scenario!("devices"),
+    scenario!("at-risk"),
+    scenario!("full-leader"),
+    scenario!("swarm"),
+    scenario!("last-fifty"),
     scenario!("leader-flaps"),
     scenario!("leader-killed"),
     scenario!("one-way-link"),
@@ -111,6 +122,17 @@ pub struct Scenario {
     /// only so much.
     #[serde(default)]
     pub every_tender: bool,
+    /// Whether lanes have printers and signing devices.
+    #[serde(default)]
+    pub peripherals: bool,
+    /// Whether lanes that are cut off take risks: by the settings, and on a manager's word.
+    #[serde(default)]
+    pub takes_risks: bool,
+    /// Whether each seed switches off a random half of the faults and of the kinds of work.
+    #[serde(default)]
+    pub swarm: bool,
+    #[serde(default, rename = "customer")]
+    pub customers: Vec<Spanned<CustomerPart>>,
     /// How long cashiers sell and faults happen.
     pub sells_for: Span,
     /// Entries of the log after which a lane builds a snapshot, instead of a store's; half as many stay
@@ -156,9 +178,6 @@ pub struct ExpectPart {
     /// The most that may be given beyond what gift cards, credit notes, receipts and the like held.
     #[serde(default)]
     pub overpaid_max: Cents,
-    /// The most exceptions that may say what did not happen.
-    #[serde(default)]
-    pub false_exceptions_max: u64,
 }
 
 fn held_max() -> Span {
@@ -245,6 +264,8 @@ pub struct WorkPart {
     /// Customers who have more than cash: points, an account, gift cards, credit notes; and as many who
     /// want a gift card, or pay what they owe.
     pub credit_permille: u64,
+    /// Customers whose lane dies or freezes in mid-sale, and who go on at another.
+    pub take_overs_permille: u64,
 }
 
 impl Default for WorkPart {
@@ -262,6 +283,7 @@ impl Default for WorkPart {
             sign_offs_permille: 40,
             customers_permille: 200,
             credit_permille: 150,
+            take_overs_permille: 0,
         }
     }
 }
@@ -293,6 +315,9 @@ impl Scenario {
     pub fn shorten(&mut self, sells_ms: u64) {
         self.sells_for = Span(self.sells_for.0.min(sells_ms * self.faster()));
         self.expect.sales_min = 0;
+        let mut customers = std::mem::take(&mut self.customers);
+        customers.retain(|customer| self.first_ms(customer.get_ref().at).1 < sells_ms);
+        self.customers = customers;
     }
 
     pub fn set_lanes(&mut self, (low, high): Range) {
@@ -303,6 +328,10 @@ impl Scenario {
     pub fn with_faults(&self, lanes: u64, faults: Vec<FaultPart>) -> Scenario {
         let mut scenario = self.clone();
         scenario.sells_for = Span(self.virtual_ms(self.sells_for));
+        for customer in &mut scenario.customers {
+            let (low, high) = self.first_ms(customer.get_ref().at);
+            customer.get_mut().at = When::After(SpanRange(low, high));
+        }
         scenario.opens = None;
         scenario.faster = None;
         scenario.set_lanes((lanes, lanes));
@@ -326,15 +355,16 @@ impl Scenario {
             .and_then(|text| minutes_of_day(text.get_ref()))
     }
 
-    /// When a fault first begins, in virtual milliseconds after opening.
-    pub fn first_ms(&self, part: &FaultPart) -> Range {
-        match (part.at, self.opens_at()) {
+    /// When something first begins, in virtual milliseconds after opening.
+    pub fn first_ms(&self, at: When) -> Range {
+        match (at, self.opens_at()) {
             (When::After(SpanRange(low, high)), _) => {
                 (self.virtual_ms(Span(low)), self.virtual_ms(Span(high)))
             }
-            (When::At(minutes), opens) => {
-                let after = minutes.saturating_sub(opens.unwrap_or(minutes));
-                let ms = self.virtual_ms(Span(after * 60_000));
+            (When::At(ms), opens) => {
+                let ms = self.virtual_ms(Span(
+                    opens.map_or(0, |opens| ms.saturating_sub(opens * 60_000)),
+                ));
                 (ms, ms)
             }
         }
@@ -343,6 +373,49 @@ impl Scenario {
     /// A range of times of the story, in virtual milliseconds.
     pub fn range_ms(&self, SpanRange(low, high): SpanRange) -> Range {
         (self.virtual_ms(Span(low)), self.virtual_ms(Span(high)))
+    }
+
+    /// Why a fault cannot name this lane.
+    fn lacks_lane(&self, number: usize) -> Option<String> {
+        let (_, most) = self.lanes();
+        let grows = self
+            .faults_at
+            .iter()
+            .any(|fault| fault.get_ref().what.adds_a_lane());
+        (number == 0 || (number as u64 > most && !grows))
+            .then(|| format!("there is no lane {number} in a store of {most}"))
+    }
+
+    /// What a seed makes of it. With half of all switched off, what is left goes deeper (Groce et al., "Swarm
+    /// Testing", ISSTA 2012).
+    pub(crate) fn drawn(&self, dice: &Dice) -> Scenario {
+        let mut scenario = self.clone();
+        let is_off = |name: String| self.swarm && dice.fork(&format!("swarm {name}")).chance(500);
+        for fault in scenario
+            .faults
+            .iter_mut()
+            .filter(|fault| is_off(fault.what.word()))
+        {
+            fault.at = When::After(SpanRange(2 * self.sells_for.0, 2 * self.sells_for.0));
+        }
+        let work = &mut scenario.work;
+        let kinds = [
+            &mut work.walk_aways_permille,
+            &mut work.corrections_permille,
+            &mut work.lost_answers_permille,
+            &mut work.suspends_permille,
+            &mut work.returns_permille,
+            &mut work.drawer_permille,
+            &mut work.sign_offs_permille,
+            &mut work.customers_permille,
+            &mut work.credit_permille,
+        ];
+        for (number, permille) in kinds.into_iter().enumerate() {
+            if is_off(number.to_string()) {
+                *permille = 0;
+            }
+        }
+        scenario
     }
 
     /// What serde cannot see is wrong: the place in the file, and why.
@@ -366,6 +439,17 @@ impl Scenario {
             if let Some(reason) = fault.get_ref().senseless(self) {
                 return Some((fault.span().start, reason));
             }
+        }
+        for customer in &self.customers {
+            if let Some(reason) = customer.get_ref().senseless(self) {
+                return Some((customer.span().start, reason));
+            }
+        }
+        if self.work.take_overs_permille > 0 && (fewest < 3 || !self.faults_at.is_empty()) {
+            return wrong(
+                0,
+                "take-overs need three lanes or more, and no other faults",
+            );
         }
         let (low, high) = self.network.delay_ms;
         let (wan_low, wan_high) = self.wan.delay_ms;
@@ -410,6 +494,11 @@ impl fmt::Display for Scenario {
         if self.every_tender {
             writeln!(f, "every_tender = true")?;
         }
+        writeln!(
+            f,
+            "peripherals = {}\ntakes_risks = {}\nswarm = {}",
+            self.peripherals, self.takes_risks, self.swarm
+        )?;
         writeln!(f, "sells_for = \"{}\"", self.sells_for)?;
         if let Some(entries) = self.snapshot_after {
             writeln!(f, "snapshot_after = {entries}")?;
@@ -434,6 +523,9 @@ impl fmt::Display for Scenario {
             f,
             "\n[clocks]\noffset_ms_max = {offset}\ndrift_ppm_max = {drift}"
         )?;
+        for customer in &self.customers {
+            write!(f, "\n{}", customer.get_ref())?;
+        }
         self.faults
             .iter()
             .try_for_each(|fault| write!(f, "\n{fault}"))
@@ -449,13 +541,11 @@ impl fmt::Display for ExpectPart {
             sales_min,
             sales_at_copies_min,
             overpaid_max,
-            false_exceptions_max,
         } = self;
         writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
         writeln!(f, "held_max = \"{held_max}\"\nsales_min = {sales_min}")?;
         writeln!(f, "sales_at_copies_min = {sales_at_copies_min}")?;
         writeln!(f, "overpaid_max = \"{overpaid_max}\"")?;
-        writeln!(f, "false_exceptions_max = {false_exceptions_max}")?;
         if let Some(failover_max) = failover_max {
             writeln!(f, "failover_max = \"{failover_max}\"")?;
         }
@@ -478,6 +568,7 @@ impl fmt::Display for WorkPart {
             sign_offs_permille,
             customers_permille,
             credit_permille,
+            take_overs_permille,
         } = self;
         writeln!(
             f,
@@ -494,6 +585,7 @@ impl fmt::Display for WorkPart {
         writeln!(f, "sign_offs_permille = {sign_offs_permille}")?;
         writeln!(f, "customers_permille = {customers_permille}")?;
         writeln!(f, "credit_permille = {credit_permille}")?;
+        writeln!(f, "take_overs_permille = {take_overs_permille}")?;
         Ok(())
     }
 }
@@ -615,6 +707,14 @@ mod tests {
             assert!(error.contains(expected), "{error}");
         };
         check("what = \"crash\"\nat = \"9:47\"", "opens = ");
+        check(
+            "what = \"crash\"\nat = \"1s\"\nlane = 9",
+            "there is no lane 9 in a store of 5",
+        );
+        check(
+            "what = \"split\"\nat = \"1s\"\ngroups = [[1], [9]]",
+            "there is no lane 9",
+        );
         check(
             "what = \"crash\"\nat = \"1s\"\nagain = \"0s\"",
             "some time in between",

@@ -23,7 +23,7 @@ pub struct SpanRange(pub u64, pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
     After(SpanRange),
-    /// Minutes since midnight.
+    /// Milliseconds since midnight.
     At(u64),
 }
 
@@ -164,8 +164,8 @@ impl<'de> Deserialize<'de> for SpanRange {
 }
 
 fn when(text: &str) -> Result<When, String> {
-    match minutes_of_day(text) {
-        Some(minutes) => Ok(When::At(minutes)),
+    match ms_of_day(text) {
+        Some(ms) => Ok(When::At(ms)),
         None => span(text).map(When::After),
     }
 }
@@ -212,6 +212,49 @@ impl<'de> Deserialize<'de> for Count {
             range: count_range,
             how: "a whole number such as 5, or a range such as [2, 5]",
         })
+    }
+}
+
+/// Reads `9:47` or `9:47:00.2` as milliseconds since midnight.
+fn ms_of_day(text: &str) -> Option<u64> {
+    let (minutes, seconds) = text
+        .rsplit_once(':')
+        .filter(|(minutes, _)| minutes.contains(':'))
+        .unwrap_or((text, "0"));
+    let seconds = seconds
+        .parse::<f64>()
+        .ok()
+        .filter(|seconds| (0.0..60.0).contains(seconds))?;
+    Some(minutes_of_day(minutes)? * 60_000 + (seconds * 1000.0).round() as u64)
+}
+
+impl When {
+    /// Why it makes no sense in a store that opens this many minutes after midnight.
+    pub fn senseless(self, opens: Option<u64>) -> Option<&'static str> {
+        match (self, opens) {
+            (When::At(_), None) => Some(
+                "an hour of the day needs to know when the store opens: write opens = \"9:00\" at the top",
+            ),
+            (When::At(ms), Some(opens)) if ms < opens * 60_000 => {
+                Some("it begins before the store opens")
+            }
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for When {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            When::After(range) => write!(f, "{range}"),
+            When::At(ms) => write!(
+                f,
+                "\"{}:{:02}:{:06.3}\"",
+                ms / 3_600_000,
+                ms / 60_000 % 60,
+                (ms % 60_000) as f64 / 1000.0
+            ),
+        }
     }
 }
 

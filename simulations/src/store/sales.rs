@@ -4,6 +4,7 @@ use ledger::LaneId;
 use sale::Tender;
 
 use super::{Acknowledged, Store};
+use crate::customers::JournalPosition;
 use crate::random::Dice;
 
 /// Goods come back of the newest sales, of so many.
@@ -11,7 +12,14 @@ const BACK_WITHIN: usize = 40;
 
 impl Store {
     pub fn acknowledge(&self, lane_name: &str, acknowledged: Acknowledged) {
-        self.timeline.sale(lane_name, &acknowledged.receipt);
+        self.timeline.sale(
+            lane_name,
+            &acknowledged.receipt,
+            JournalPosition {
+                lane: acknowledged.lane,
+                seq: acknowledged.seq,
+            },
+        );
         let is_copy = self.copies().iter().any(|copy| copy.name == lane_name);
         let mut told = self.told();
         match is_copy {

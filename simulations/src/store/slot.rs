@@ -131,7 +131,7 @@ impl SimProcess {
         waited.await?.ok()
     }
 
-    pub(super) async fn invite(&self) -> Result<Code, ProposeFailure> {
+    pub async fn invite(&self) -> Result<Code, ProposeFailure> {
         self.within(async move |lane: Lane| lane.invite().await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))

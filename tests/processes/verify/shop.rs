@@ -360,6 +360,7 @@ impl Shop {
             });
         }
         commands.push(Proposal::Reference {
+            at_ms: 0,
             author: "Ada".to_owned(),
             records: vec![Record::Item(item())],
         });

@@ -22,8 +22,8 @@ use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     ApprovalAsked, ApprovalOpen, CardAnswer, CardApproval, CardTransaction, Command, Context,
-    Event, LaneId, LocalRights, LocalTime, NoOtherLanes, Pin, Receipt, Refusal, Register,
-    SoldReceipt, StoreId, Undecided, card_answered, decide, evolve, price, price_check,
+    Event, LaneId, LocalTime, NoOtherLanes, Pin, Receipt, Refusal, Register, Rights, SoldReceipt,
+    StoreId, Undecided, card_answered, decide, evolve, price, price_check,
 };
 
 /// A Friday morning.
@@ -312,6 +312,24 @@ pub struct Inside {
     pub asked_elsewhere: Vec<ApprovalAsked>,
 }
 
+/// The sale on a slip, as if it were open at a lane that has died.
+fn at_a_dead_lane(slip: &SlipFound) -> SlipFound {
+    let cart = sale::CartId {
+        lane: LaneId([2; 16]),
+        number: 1,
+    };
+    let at = api::OpenAt {
+        lane: 2,
+        cart,
+        lane_name: "Lane 2".to_owned(),
+        is_reachable: false,
+    };
+    SlipFound {
+        open_at: Some(at),
+        ..slip.clone()
+    }
+}
+
 /// Steers a lane that a window has.
 #[derive(Clone)]
 pub struct Handle(pub Rc<RefCell<Inside>>);
@@ -542,6 +560,9 @@ impl Inside {
                 Ok(QueryReply::Receipt(Box::new(ReceiptFound::from(&sold))))
             }
             Query::Slips => Ok(QueryReply::Slips(self.slips.clone())),
+            Query::OpenSales => Ok(QueryReply::Slips(
+                self.slips.iter().map(at_a_dead_lane).collect(),
+            )),
             Query::GiftCard { number } => Err(refused(Refusal::UnknownGiftCard { number })),
             Query::Price { code } => {
                 let check = price_check(&self.register, &code, &self.context());
@@ -660,7 +681,10 @@ impl Inside {
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,
-            rights: &LocalRights,
+            rights: match self.mode {
+                Mode::Together => Rights::SOLE,
+                _ => Rights::of(&[], true),
+            },
             terminal: Some("T1"),
             keyed_hash: &|_| 0,
             pin_matches: &|employee: &Employee, pin: &Pin| employee.pin_hash == pin.0,

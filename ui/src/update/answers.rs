@@ -34,7 +34,13 @@ pub(super) fn take(model: &mut Model, update: Update) {
             },
         ),
         Update::Reply { ticket, reply } => replies::take(model, ticket, reply),
-        Update::Happened(event) => card_answered(model, &event),
+        Update::Happened(event) => match *event {
+            Event::Surrendered { to, .. } => {
+                let (message, hint) = Refusal::TakenOver { lane: to }.said(model.language());
+                notify(model, NoticeKind::Refused, &message, hint);
+            }
+            _ => card_answered(model, &event),
+        },
     }
 }
 
@@ -423,6 +429,18 @@ fn refused(model: &mut Model, sent: Sent, refusal: Refusal, message: &str, hint:
         (Command::SetQuantity { line, quantity, .. }, Refusal::ReasonNeeded) => {
             open_form(model, Purpose::QuantityReason { line, quantity });
         }
+        (
+            command,
+            Refusal::RiskNeeded { .. } | Refusal::SerialSold { .. } | Refusal::Ordered { .. },
+        ) => {
+            let command = match command {
+                Command::Approved { command, .. } => command,
+                command => Box::new(command),
+            };
+            open_form(model, Purpose::AtRisk { command });
+            sound(model, Sound::Refused);
+            notify(model, NoticeKind::Refused, message, hint);
+        }
         (command, refusal) => show_refusal(model, command, refusal, message, hint),
     }
 }
@@ -483,7 +501,12 @@ fn is_about_goods(refusal: &Refusal) -> bool {
             | Refusal::CouponNotNow { .. }
             | Refusal::CouponTwice { .. }
             | Refusal::CouponUsed { .. }
-            | Refusal::CouponCutOff { .. }
+            | Refusal::CouponElsewhere { .. }
+            | Refusal::CutOff { .. }
+            | Refusal::InUse { .. }
+            | Refusal::NotConfirmed { .. }
+            | Refusal::RiskLimit { .. }
+            | Refusal::TakenOver { .. }
             | Refusal::CouponNotIssued { .. }
             | Refusal::CouponGoodsReturned { .. }
             | Refusal::UnknownSlip { .. }

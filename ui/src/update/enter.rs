@@ -531,6 +531,16 @@ fn pick_row(model: &mut Model, pick: Pick, quantity: Option<String>) {
             close_panels(model);
             send(model, Command::SetCustomer { customer });
         }
+        Pick::OpenSale(at) => {
+            close_panels(model);
+            send(
+                model,
+                Command::TakeOver {
+                    lane: at.lane,
+                    cart: Some(at.cart),
+                },
+            );
+        }
         Pick::Slip(slip) => {
             close_panels(model);
             send(model, Command::Resume { slip });

@@ -44,6 +44,7 @@ pub(super) fn act(model: &mut Model, action: Action) {
         Action::ImportGoods => lists::open_list(model, ListOf::Goods, Query::GoodsFiles),
         Action::NameItem => name_item(model),
         Action::Why => lists::open_list(model, ListOf::Why, Query::Why),
+        Action::TakeOver => lists::open_list(model, ListOf::OpenSales, Query::OpenSales),
         Action::Exceptions => lists::open_list(model, ListOf::Exceptions, Query::Exceptions),
         Action::Purchases => match customer_number(model) {
             Some(customer) => {

@@ -29,8 +29,18 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
             fill_list(model, ticket, found, customer);
         }
         Ok(QueryReply::Slips(found)) if found.is_empty() => {
+            let is_open = matches!(model.panels.last(), Some(Panel::List(list)) if list.of == ListOf::OpenSales);
             drop_list(model, ticket);
-            tell(model, "told-no-slips", &[], "");
+            tell(
+                model,
+                if is_open {
+                    "told-no-open-sales"
+                } else {
+                    "told-no-slips"
+                },
+                &[],
+                "",
+            );
         }
         Ok(QueryReply::Slips(found)) => fill_list(model, ticket, found, slip),
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase),
@@ -165,7 +175,8 @@ fn fill_list<T>(
     let choices = rows
         .iter()
         .filter(|row| !matches!(row.pick, Pick::Do(_) | Pick::Nothing));
-    let takes = list.takes_only && choices.count() == 1;
+    let takes =
+        list.takes_only && choices.count() == 1 && !matches!(rows[0].pick, Pick::OpenSale(_));
     list.takes_only = false;
     list.rows = rows;
     if takes {
@@ -228,7 +239,13 @@ fn slip(model: &Model, found: SlipFound) -> ListRow {
     let kind = match found.kind {
         Some(sale::DocumentKind::Quote) => Some(model.say("do-keep-quote")),
         Some(sale::DocumentKind::Order) => Some(model.say("do-keep-order")),
-        None => None,
+        None => found.open_at.as_ref().map(|at| {
+            model.say(if at.is_reachable {
+                "sale-at-work"
+            } else {
+                "sale-stranded"
+            })
+        }),
     };
     let time = found.opened_at.hour_minute();
     let parts = [
@@ -238,6 +255,21 @@ fn slip(model: &Model, found: SlipFound) -> ListRow {
         found.first.as_deref(),
     ];
     let parts: Vec<&str> = parts.into_iter().flatten().collect();
+    if let Some(at) = found.open_at {
+        let paid = found.paid.map(|paid| {
+            fill(
+                model.language(),
+                "sale-paid",
+                &[("amount", &total(paid, model.language()))],
+            )
+        });
+        return ListRow {
+            title: at.lane_name.clone(),
+            detail: parts.join(" · "),
+            amount: paid.unwrap_or_default(),
+            pick: Pick::OpenSale(at),
+        };
+    }
     ListRow {
         title: found.customer_name.unwrap_or_else(|| found.slip.clone()),
         detail: parts.join(" · "),

@@ -2,7 +2,7 @@
 //!
 //! A script is words to type and, in angle brackets, keys; `{10001}` is the item's barcode; `~` is a
 //! space; `!NoSale` does something by its key, or by the menus in which it stands. `@hold` lets the lane keep its
-//! answers, `@release` gives them.
+//! answers, `@release` gives them, `@cut` cuts it off.
 
 use expect_test::Expect;
 use sale::Command;
@@ -90,6 +90,12 @@ impl Bench {
             match token {
                 "@hold" => self.handle.set(|inside| inside.held = true),
                 "@release" => self.release(),
+                "@cut" => self.handle.set(|inside| {
+                    inside.mode = api::Mode::Partial {
+                        reachable: 2,
+                        lanes: 5,
+                    }
+                }),
                 "@show" => self.handle.show(),
                 _ => self.enter(token),
             }

@@ -39,6 +39,11 @@ const COMMANDS_BY_HAND: &[(&str, &str)] = &[
     ("suspend", "{10001} <Enter> <F7>"),
     ("keep", "{10001} <Enter> !KeepQuote <Enter>"),
     ("resume", "{10001} <Enter> <F7> <F7>"),
+    ("take-over", "{10001} <Enter> <F7> !TakeOver <Enter>"),
+    (
+        "at-risk",
+        "@cut {10004} <Enter> SPRING:7 <Enter> <F12> <F12> 1 <Enter>",
+    ),
     ("open-day", "!OpenDay"),
     (
         "confirm-date",
@@ -123,6 +128,7 @@ const QUERIES_BY_HAND: &[(&str, &str)] = &[
     ("purchases", "<F5> eva <Enter> !Purchases"),
     ("receipt", "1-000001 <F8>"),
     ("slips", "<F7>"),
+    ("open-sales", "!TakeOver"),
     ("gift-card", "{10001} <Enter> !GiftCard G-1 <Enter>"),
     ("price", "4011 <F10>"),
     ("why", "{10001} <Enter> !Why"),

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::{
-    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, StateHash, StoreView, Table, TableError,
-    Tables, computed_hash, hashes_at, stored_hash,
+    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, RightTotals, StateHash, StoreView, Table,
+    TableError, Tables, computed_hash, hashes_at, stored_hash,
 };
 
 use super::audit::{Audit, STATE_REMEDY, span};
@@ -73,6 +73,7 @@ pub fn check(
     reading.ends(&view, &lanes)?;
     reading.totals(&view)?;
     reading.stock(tables, &view)?;
+    reading.rights(&view)?;
     reading.hash(tables, &applied)?;
     reading.exceptions(&view)?;
     Ok(applied)
@@ -242,18 +243,43 @@ impl Reading<'_> {
         for row in Rows::new(tables, Table::Stock) {
             let (key, _) = row?;
             let item = ItemId(String::from_utf8_lossy(&key).into_owned());
-            self.stock_of(&item, view.stock_milli(&item)?, counted.remove(&item));
+            let expected = counted
+                .remove(&item)
+                .unwrap_or(0)
+                .saturating_add(view.imported_milli(&item)?);
+            self.stock_of(&item, view.stock_milli(&item)?, expected);
             figures += 1;
         }
         for (item, stock_milli) in counted {
-            self.stock_of(&item, 0, Some(stock_milli));
+            self.stock_of(&item, 0, stock_milli);
         }
         self.audit.findings.checked(AuditCheck::Stock, figures);
         Ok(())
     }
 
-    fn stock_of(&mut self, item: &ItemId, stored_milli: i64, counted_milli: Option<i64>) {
-        let counted_milli = counted_milli.unwrap_or(0);
+    fn rights(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+        for (kind, sum) in view.right_totals()? {
+            self.audit.findings.checked(AuditCheck::Rights, 1);
+            if !sum.adds_up() {
+                let RightTotals {
+                    granted,
+                    spent,
+                    held,
+                    returned,
+                    reclaimed,
+                    ..
+                } = sum;
+                let message = format!(
+                    "Rights ({kind:?}): {granted} were granted, but {spent} spent, {held} held, {returned} returned \
+                     and {reclaimed} reclaimed."
+                );
+                self.problem(AuditCheck::Rights, &message);
+            }
+        }
+        Ok(())
+    }
+
+    fn stock_of(&mut self, item: &ItemId, stored_milli: i64, counted_milli: i64) {
         if stored_milli != counted_milli {
             let message = format!(
                 "Item {item}: the stock says {stored_milli}, its sales come to {counted_milli} \

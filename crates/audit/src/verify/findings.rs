@@ -22,6 +22,7 @@ pub enum AuditCheck {
     Receipts,
     Totals,
     Stock,
+    Rights,
     StateHashes,
     Agreement,
     HeadOffice,
@@ -42,6 +43,9 @@ impl AuditCheck {
             AuditCheck::Receipts => "receipts counted once",
             AuditCheck::Totals => "day totals equal to their receipts",
             AuditCheck::Stock => "stock figures equal to the sales",
+            AuditCheck::Rights => {
+                "kinds of rights with granted = spent + held + returned + reclaimed"
+            }
             AuditCheck::StateHashes => "state hashes equal to the rows",
             AuditCheck::Agreement => "lanes in agreement on the store's state",
             AuditCheck::HeadOffice => "entries at head office",

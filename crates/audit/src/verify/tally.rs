@@ -24,6 +24,8 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         Fact::Register { event, .. } => Some(event),
         Fact::LaneStarted { .. }
         | Fact::LaneClosed
+        | Fact::SharesReturned { .. }
+        | Fact::ClockCorrected { .. }
         | Fact::Audit { .. }
         | Fact::SellingResumed { .. }
         | Fact::CarriedOver { .. } => None,

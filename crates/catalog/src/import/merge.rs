@@ -63,7 +63,8 @@ impl Merger {
         }
     }
 
-    pub(super) fn summary(&self) -> ImportSummary {
+    /// What the rows so far change.
+    pub fn summary(&self) -> ImportSummary {
         let notes = self.notes.iter().map(|(note, at)| match at {
             (line, 1) => format!("{note} (line {line})."),
             (line, rows) => format!("{note} ({rows} rows, from line {line})."),
@@ -300,6 +301,23 @@ impl Merger {
 }
 
 impl ImportSummary {
+    /// Adds what further rows change.
+    pub fn add(&mut self, more: ImportSummary) {
+        self.new += more.new;
+        self.changed += more.changed;
+        self.unchanged += more.unchanged;
+        for (all, more) in [
+            (&mut self.changes, more.changes),
+            (&mut self.losses, more.losses),
+        ] {
+            for (field, count) in more {
+                *all.entry(field).or_default() += count;
+            }
+        }
+        self.notes.extend(more.notes);
+        self.notes.truncate(NOTES_MAX);
+    }
+
     fn count(&mut self, before: &Fields, after: &Fields) {
         *(if before == after {
             &mut self.unchanged

@@ -30,7 +30,7 @@ enum Attempt {
 
 impl Terminal {
     /// The address by which any lane reaches this terminal: `SALE/POI@ADDRESS:PORT`.
-    pub(super) fn place(&self) -> String {
+    pub fn place(&self) -> String {
         let settings = &self.settings;
         format!(
             "{}/{}@{}",
@@ -38,13 +38,28 @@ impl Terminal {
         )
     }
 
+    /// The terminal that has to reverse a charge, if it is another one. It is asked in this lane's name.
+    pub(super) fn that_charged(&self, ask: &sale::CardAsk) -> Option<Terminal> {
+        let is_reversal = matches!(ask.work, sale::CardWork::Reverse { .. });
+        let mut there = self.at(ask.route.as_deref().filter(|_| is_reversal)?)?;
+        there.settings.sale_id.clone_from(&self.settings.sale_id);
+        (there.place() != self.place()).then_some(there)
+    }
+
+    /// Whether another machine's terminal has this one's name on its own loopback address. Asking it from here would
+    /// reach this one, which would deny a charge that was made.
+    pub(super) fn may_be_taken_for(&self, other: &Terminal) -> bool {
+        self.settings.address.ip().is_loopback()
+            && (self.settings.address, &self.settings.poi_id)
+                == (other.settings.address, &other.settings.poi_id)
+    }
+
     /// The terminal at an address.
-    fn at(&self, place: &str) -> Option<Terminal> {
+    pub(super) fn at(&self, place: &str) -> Option<Terminal> {
         let (sale_id, terminal) = place.split_once('/')?;
         let (poi_id, address) = terminal.rsplit_once('@')?;
         let address: SocketAddr = address.parse().ok()?;
-        // Only terminals on plain TCP keep cards for later.
-        let mut there = self.clone().over(None);
+        let mut there = self.clone();
         there.settings.sale_id = sale_id.to_owned();
         there.settings.poi_id = poi_id.to_owned();
         there.settings.address = address;
@@ -55,7 +70,8 @@ impl Terminal {
     /// 8601. If the answer is in doubt, ask again.
     pub fn charge_later(&self, stored: &CardStored, time: &str, release: &str) -> CardAnswer {
         let place = stored.card.approval.charge_at.as_deref();
-        let Some(terminal) = place.and_then(|place| self.at(place)) else {
+        // Only terminals on plain TCP keep cards for later.
+        let Some(terminal) = place.and_then(|place| self.clone().over(None).at(place)) else {
             return CardAnswer::Declined {
                 reason: self.say(terminal::UNKNOWN_READER),
             };

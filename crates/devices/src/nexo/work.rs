@@ -13,6 +13,9 @@ impl Terminal {
     /// Has the terminal carry out a new request. The request must be durable before this is called; `time` is
     /// ISO 8601.
     pub fn carry_out(&self, ask: &CardAsk, time: &str, release: &str) -> CardAnswer {
+        if let Some(there) = self.that_charged(ask) {
+            return there.carry_out(ask, time, release);
+        }
         if let Err(error) = self.login(&PaymentNumber::new(INTRODUCTION), time, release) {
             let reason = error.said(self.language());
             return match ask.work {
@@ -52,6 +55,24 @@ impl Terminal {
     /// The outcome of a request that the terminal may have received. A reversal is simply repeated, which
     /// changes nothing.
     pub fn what_became_of(&self, ask: &CardAsk) -> CardAnswer {
+        if let Some(first) = &ask.inherited {
+            let there = ask.route.as_deref().and_then(|route| self.at(route));
+            let Some(there) = there.filter(|there| !self.may_be_taken_for(there)) else {
+                return CardAnswer::Doubtful {
+                    reason: self.say(terminal::UNKNOWN_READER),
+                };
+            };
+            // The customer has left that terminal. If it cannot stop, it says below what it did.
+            drop(there.give_up(first.number));
+            return there.what_became_of(&CardAsk {
+                number: first.number,
+                inherited: None,
+                ..ask.clone()
+            });
+        }
+        if let Some(there) = self.that_charged(ask) {
+            return there.what_became_of(ask);
+        }
         let number = PaymentNumber::new(ask.number);
         match &ask.work {
             CardWork::Pay { amount, tip } => {

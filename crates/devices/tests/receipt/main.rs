@@ -317,6 +317,7 @@ fn card(amount: &str, charged: &str, tip: Option<&str>, said: bool) -> Tender {
     Tender::Card {
         amount: money(amount),
         card: Box::new(CardPaid {
+            route: None,
             number: 7,
             terminal: "POI-1".to_owned(),
             approval: CardApproval {
@@ -429,6 +430,9 @@ fn a_receipt_shows_how_it_was_signed() {
 /// A sale that is kept as a document.
 fn kept(sold: Receipt, kind: DocumentKind) -> Cart {
     Cart {
+        offers: Vec::new(),
+        rights: Vec::new(),
+        turn: 0,
         id: sold.cart,
         book: sold.book,
         day: sold.day,

@@ -76,6 +76,7 @@ pub fn publish(connection: &Connection, publish: HqPublish, now_ms: u64) -> rusq
     let body = HqPublication {
         number,
         author: publish.author,
+        at_ms: now_ms,
         records: publish.records,
     };
     let bytes = wire::encode(&body)

@@ -8,7 +8,7 @@ use sale::{BusinessDay, Event, Receipt};
 use wire::{HQ_BATCH_ENTRIES_MAX, HqBatch, HqEntry};
 
 use super::read::{day_total, lane_hash};
-use super::receipts;
+use super::{receipts, rights};
 use crate::HqError;
 
 /// The largest number that SQLite holds.
@@ -244,8 +244,11 @@ impl Taking<'_> {
         };
         let from = (self.store, self.store_id);
         receipts::note(self.connection, from, (lane, sent.entry.seq), &receipt)?;
-        if let Some(reason) = receipts::over_returned(self.connection, self.store_id, &receipt)? {
-            self.set_aside(lane, sent, &reason, true)?;
+        let returned = receipts::over_returned(self.connection, self.store_id, &receipt)?;
+        let coupon = rights::note(self.connection, self.store_id, &receipt)?;
+        let reasons = Vec::from_iter(returned.into_iter().chain(coupon));
+        if !reasons.is_empty() {
+            self.set_aside(lane, sent, &reasons.join("; "), true)?;
         }
         let total = match self.totals.entry((lane, receipt.day.clone())) {
             btree_map::Entry::Occupied(known) => known.into_mut(),
@@ -331,6 +334,8 @@ pub fn event(entry: &Entry) -> Result<Option<Event>, String> {
         | Fact::LaneClosed
         | Fact::Audit { .. }
         | Fact::SellingResumed { .. }
+        | Fact::SharesReturned { .. }
+        | Fact::ClockCorrected { .. }
         | Fact::CarriedOver { .. } => None,
     })
 }

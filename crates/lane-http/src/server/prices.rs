@@ -72,6 +72,7 @@ async fn gift_card(
     match local
         .lane
         .gift_card_balance(&number)
+        .await
         .map_err(super::failure)?
     {
         Some(holds) => Ok(Json(GiftCard { number, holds })),

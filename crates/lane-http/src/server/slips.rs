@@ -1,13 +1,17 @@
 //! The part of the local API about sales that are put aside: suspended ones, quotes and orders.
 
+use std::collections::BTreeMap;
+
 use api::SlipFound;
 use axum::Json;
 use axum::extract::{Path, Query, State};
+use catalog::RightKind;
 use devices::{Document, Title};
 use i18n::missing;
+use ledger::{RightTotals, StoreView};
 use sale::{Cart, StoreQueries as _};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::paper::{FormatQuery, Rendered, render};
 use super::{Failure, Local, Route, Shared, not_found, unavailable};
@@ -27,6 +31,16 @@ pub(super) fn routes() -> Vec<Route> {
             "/v1/slips/{slip}",
             "Answers a suspended sale, a quote or an order that nobody has resumed.",
             slip,
+        ),
+        Route::get(
+            "/v1/open-sales",
+            "Answers the open sales of the other lanes, which the command `take-over` continues here.",
+            open_sales,
+        ),
+        Route::get(
+            "/v1/rights",
+            "Answers, for each kind of scarce thing, what the store granted to its lanes and what became of that.",
+            rights,
         ),
     ]
 }
@@ -86,4 +100,26 @@ fn open_of(local: &Local, number: &str) -> Result<Cart, Failure> {
 fn on_paper(local: &Local, number: &str, open: &Cart) -> Document {
     let view = local.lane.view().borrow().clone();
     devices::slip(number, open, &view.store_name, view.now, view.language)
+}
+
+async fn open_sales(State(local): Shared) -> Result<Json<Vec<SlipFound>>, Failure> {
+    local.lane.open_sales().map(Json).map_err(unavailable)
+}
+
+/// What became of the store's scarce things.
+#[derive(Serialize, JsonSchema)]
+struct RightsReport {
+    kinds: BTreeMap<RightKind, RightTotals>,
+    /// How often a command at this lane has had to ask the store since the lane started.
+    round_trips: u64,
+}
+
+async fn rights(State(local): Shared) -> Result<Json<RightsReport>, Failure> {
+    let kinds = local
+        .lane
+        .read(|tables| StoreView::new(tables).right_totals());
+    Ok(Json(RightsReport {
+        kinds: kinds.map_err(unavailable)?,
+        round_trips: local.lane.round_trips(),
+    }))
 }

@@ -210,6 +210,7 @@ impl RpcHandlers {
                 LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
             }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
+            LaneRequest::Entries { lane, from } => self.entries(lane, from),
             LaneRequest::Copy { entries } => self.copy(entries).await,
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
             LaneRequest::Contacts { known } => {
@@ -268,6 +269,26 @@ impl RpcHandlers {
                 Err(error) => tracing::warn!(%error, "lane {} runs twice", lane.short()),
             }
         });
+    }
+
+    fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
+        const ENTRIES_MAX: usize = 500;
+        const BYTES_MAX: usize = 256 * 1024;
+        // What lies behind the head is not durable yet.
+        let end = self.core.journal.head(lane).next_seq;
+        match self
+            .core
+            .journal
+            .read(lane, from.clamp(1, end), ENTRIES_MAX, BYTES_MAX)
+        {
+            Ok(entries) => LaneResponse::Entries(
+                entries
+                    .into_iter()
+                    .filter(|entry| entry.seq < end)
+                    .collect(),
+            ),
+            Err(error) => refused(error),
+        }
     }
 
     async fn copy(&self, entries: Vec<Entry>) -> LaneResponse {

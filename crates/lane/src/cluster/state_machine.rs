@@ -20,7 +20,7 @@ impl Applier for StoreStateMachine {
     ) -> Result<Vec<u8>, TableError> {
         let outcome = match Proposal::decode(payload) {
             Ok(command) => {
-                if let Proposal::Ingest { entries } = &command {
+                if let Proposal::Ingest { entries } | Proposal::Claim { entries, .. } = &command {
                     self.stamps.see(entries);
                 }
                 apply(tables, index, &command)?

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use catalog::{Merger, Record, Reference};
 use consensus::Consensus;
 use ledger::{Entry, Outcome, Proposal, StoreId, StoreView, TableError};
 use providers::Providers;
@@ -127,14 +126,7 @@ impl Published for CommittedHere {
     }
 
     async fn take(&self, after: u64, publication: HqPublication) -> Result<(), CommittedError> {
-        let (records, left_out) = self.read(|store| usable_records(&publication, store))?;
-        let command = Proposal::Publish {
-            number: publication.number,
-            after,
-            author: publication.author,
-            records,
-            left_out,
-        };
+        let (command, _) = self.read(|store| vet::to_publish(publication, after, store))?;
         let changes = self.read(|store| crate::audit_trail::of_proposal(&command, store))?;
         self.propose(&command, PUBLICATION_LIMIT).await?;
         // Journalled afterwards, because taking is retried until it works. Head office has its own record.
@@ -166,38 +158,4 @@ fn leadership(consensus: &Consensus) -> (watch::Receiver<bool>, watch::Receiver<
         }
     });
     (lead, applied)
-}
-
-/// A publication merged with what the store holds, and why the rest of it is left out.
-fn usable_records(
-    publication: &HqPublication,
-    store: &StoreView<'_>,
-) -> Result<(Vec<Record>, Vec<String>), TableError> {
-    let (settings, mut merger) = (store.settings(), Merger::new(store.taxes()?));
-    let (mut records, mut left_out) = (Vec::new(), Vec::new());
-    for (sent, place) in publication.records.iter().zip(1..) {
-        let merged = match sent.record() {
-            Ok(Record::Row(row)) => merger.records(*row, Some(store)).map_err(|problems| {
-                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
-            }),
-            Ok(Record::SomeSettings(text)) => vet::merged_settings(&settings, &text)
-                .map(|(merged, _)| vec![Record::Settings(merged)]),
-            Ok(record) => Ok(vec![record]),
-            Err(error) => Err(format!(
-                "Record {place} cannot be read ({error}): it is of a later release, or damaged."
-            )),
-        };
-        match merged {
-            Ok(merged) => match merged
-                .iter()
-                .find_map(|record| vet::unusable(record, settings.currency))
-            {
-                None => records.extend(merged),
-                Some(reason) => left_out.push(reason),
-            },
-            Err(reason) => left_out.push(reason),
-        }
-    }
-    store.check()?;
-    Ok((records, left_out))
 }

@@ -122,7 +122,7 @@ impl HqReceiptCache {
     /// Whether this is about goods of another store, which are not taken back without head office.
     fn is_about_others(&self, need: &Need) -> bool {
         match need {
-            Need::Weight => false,
+            Need::Weight | Need::Right(_) | Need::Journal(_) | Need::Elsewhere { .. } => false,
             Need::Receipt(code) => self.is_others(code),
             Need::HoldReturn { goods, .. } => goods.iter().any(|of| self.is_others(&of.receipt)),
         }
@@ -133,7 +133,7 @@ impl HqReceiptCache {
     pub async fn fetch(self: &Arc<Self>, needs: &[Need], after: Seq) {
         let needs: Vec<Need> = needs
             .iter()
-            .filter(|need| **need != Need::Weight)
+            .filter(|need| matches!(need, Need::Receipt(_) | Need::HoldReturn { .. }))
             .cloned()
             .collect();
         let Some(link) = self.link.clone().filter(|_| !needs.is_empty()) else {
@@ -155,7 +155,7 @@ impl HqReceiptCache {
         let (asks, way) = (&self, &link);
         let heard = needs.into_iter().map(|need| async move {
             match need {
-                Need::Weight => {}
+                Need::Weight | Need::Right(_) | Need::Journal(_) | Need::Elsewhere { .. } => {}
                 Need::Receipt(code) => {
                     let answer = way.receipt(asks.store, &code).await;
                     asks.learn_receipt(&code, answer);
@@ -255,7 +255,7 @@ impl Lane {
         &self,
         asked: &str,
     ) -> Result<(SoldReceipt, Settings), NotKept> {
-        let others = &self.shared.hq_receipts;
+        let others = &self.shared.register.sources.hq_receipts;
         let Some(code) = others.code(asked) else {
             return self.receipt(asked).await;
         };

@@ -161,6 +161,64 @@ fn unsound_pictures(settings: &Settings) -> Option<String> {
     })
 }
 
+/// A publication merged with what a store holds that has taken all up to `after`, and what it changes there.
+pub fn to_publish(
+    publication: wire::HqPublication,
+    after: u64,
+    store: &ledger::StoreView<'_>,
+) -> Result<(ledger::Proposal, catalog::ImportSummary), ledger::TableError> {
+    use catalog::Reference;
+    let mut summary = catalog::ImportSummary::default();
+    let (settings, mut merger) = (store.settings(), catalog::Merger::new(store.taxes()?));
+    let (mut records, mut left_out) = (Vec::new(), Vec::new());
+    for (sent, place) in publication.records.iter().zip(1..) {
+        let merged = match sent.record() {
+            Ok(Record::Row(row)) => merger.records(*row, Some(store)).map_err(|problems| {
+                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+            }),
+            Ok(Record::SomeSettings(text)) => {
+                merged_settings(&settings, &text).map(|(merged, changes)| {
+                    summary.add(changes);
+                    vec![Record::Settings(merged)]
+                })
+            }
+            Ok(record) => Ok(vec![record]),
+            Err(error) => Err(format!(
+                "Record {place} cannot be read ({error}): it is of a later release, or damaged."
+            )),
+        };
+        match merged {
+            Ok(merged) => match merged
+                .iter()
+                .find_map(|record| unusable(record, settings.currency))
+            {
+                None => records.extend(merged),
+                Some(reason) => left_out.push(reason),
+            },
+            Err(reason) => left_out.push(reason),
+        }
+    }
+    store.check()?;
+    summary.add(merger.summary());
+    let wire::HqPublication {
+        number,
+        author,
+        at_ms,
+        ..
+    } = publication;
+    Ok((
+        ledger::Proposal::Publish {
+            number,
+            after,
+            author,
+            at_ms,
+            records,
+            left_out,
+        },
+        summary,
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

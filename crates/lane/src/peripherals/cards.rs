@@ -22,6 +22,7 @@ use sale::{CardAnswer, CardAsk, CardOpen, CardStored, Cards, Register};
 use storage::StateReader;
 
 use crate::register::RegisterHandle;
+use crate::replication::journal_mirror::CopyWatch;
 use crate::{Core, answer_of};
 use display::CustomerDisplay;
 use stored::StoredCards;
@@ -31,7 +32,11 @@ const OPEN_AGAIN_AFTER: Duration = Duration::from_secs(3);
 /// Until it is asked again about one that was left to a person.
 const LEFT_AGAIN_AFTER: Duration = Duration::from_secs(60);
 /// Between two looks at whether one of them is due.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// A longer gap between two looks means that the process stood still.
+const STOOD_STILL: Duration = Duration::from_secs(1);
+/// How long a lane that was away waits to learn whether its sale was taken over, before a card finishes it.
+const CATCH_UP_LIMIT: Duration = Duration::from_secs(5);
 /// Between two looks at whether there is a card to charge, where nothing else happens.
 const LOOK_AT_STORED_EVERY: Duration = Duration::from_secs(10);
 
@@ -46,6 +51,9 @@ pub enum TerminalReach {
 pub trait CardTerminal: Send + Sync {
     /// As journals name it.
     fn name(&self) -> &str;
+
+    /// How another lane reaches it in this lane's name, see [`CardAsk::route`].
+    fn route(&self) -> String;
     /// Has it do what is asked; where it may have heard the question, only says what became of it.
     fn ask(
         &self,
@@ -79,6 +87,9 @@ pub struct CardTerminalActor {
     stored: StoredCards,
     state: StateReader,
     display: CustomerDisplay,
+    copies: CopyWatch,
+    /// Whether the lane was down or stood still while the open question was under way.
+    was_away: bool,
 }
 
 /// What the terminal is asked.
@@ -95,6 +106,7 @@ impl CardTerminalActor {
         core: Core,
         terminal: Arc<dyn CardTerminal>,
         register: RegisterHandle,
+        copies: CopyWatch,
     ) -> CardTerminalActor {
         let state = register.state.borrow().clone();
         let cards = &state.register.cards;
@@ -108,6 +120,8 @@ impl CardTerminalActor {
             stored: StoredCards::new(core),
             heard: heard.collect(),
             given_up: 0,
+            copies,
+            was_away: cards.open.is_some(),
             register,
         }
     }
@@ -122,7 +136,7 @@ impl CardTerminalActor {
             let cards = &now.register.cards;
             // It does one thing at a time.
             let is_busy = under_way.is_some() || showing.is_some();
-            if let Some(asked) = self.next(&now.register, is_busy) {
+            if let Some(asked) = self.next(&now.register, now.seq, is_busy) {
                 under_way = Some(asked);
             } else if !is_busy && cards.open.is_none() {
                 showing = self.display.show(&now);
@@ -132,7 +146,9 @@ impl CardTerminalActor {
                 true => LOOK_EVERY,
                 false => LOOK_AT_STORED_EVERY,
             };
+            let (looked, mut answered) = (self.clock.monotonic(), None);
             tokio::select! {
+                biased;
                 changed = state.changed() => {
                     if changed.is_err() {
                         return;
@@ -142,26 +158,38 @@ impl CardTerminalActor {
                     showing = None;
                     self.display.shown(it_was);
                 }
-                (asked, answer) = answer_of(&mut under_way) => {
-                    under_way = None;
-                    self.answered(asked, answer, cards).await;
-                }
+                answer = answer_of(&mut under_way) => answered = Some(answer),
                 () = self.clock.sleep(look_after) => {}
+            }
+            self.was_away = cards.open.is_some()
+                && (self.was_away || self.clock.monotonic() - looked > STOOD_STILL);
+            if let Some((asked, answer)) = answered {
+                under_way = None;
+                if std::mem::take(&mut self.was_away) {
+                    self.register.sources.rights.catch_up(CATCH_UP_LIMIT).await;
+                }
+                self.answered(asked, answer, cards).await;
             }
         }
     }
 
     /// Asks the terminal what it is asked next, where it has time.
-    fn next(&mut self, register: &Register, is_busy: bool) -> Option<UnderWay> {
+    fn next(&mut self, register: &Register, seq: ledger::Seq, is_busy: bool) -> Option<UnderWay> {
         if let Some(ask) = self.look(&register.cards, is_busy) {
-            let heard = match self.heard.contains_key(&ask.number) {
+            let heard = match self.heard.contains_key(&ask.number) || ask.inherited.is_some() {
                 true => TerminalReach::Perhaps,
                 false => TerminalReach::Never,
             };
-            let answer = self.terminal.ask(&ask, heard, self.style());
+            let (terminal, style, mut copies) =
+                (self.terminal.clone(), self.style(), self.copies.clone());
             self.heard.insert(ask.number, Duration::MAX);
             return Some(Box::pin(async move {
-                (Asked::Question(ask.number), answer.await)
+                // A lane that takes the sale over must know that the card may have been charged.
+                copies.has(seq).await;
+                (
+                    Asked::Question(ask.number),
+                    terminal.ask(&ask, heard, style).await,
+                )
             }));
         }
         if is_busy {

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use api::Problem;
 use catalog::{Reference, Settings};
 use ledger::{Head, StoreView, TableError};
-use sale::{Context, Event, LocalTime, Need, Signing, Undecided, price};
+use sale::{Context, Event, LocalTime, Need, Refusal, Rights, Scarce, Signing, Undecided, price};
 
 use super::{Priced, RegisterRequest, Task};
+use crate::CardTerminal;
 use crate::queries::LaneQueries;
 use crate::register::rights::is_cut_off;
 use crate::tentative::LaneTables;
@@ -36,7 +37,7 @@ pub enum Decision {
 impl Task {
     pub(super) fn moment<'a>(&mut self, tables: &'a LaneTables<'a>) -> Moment<'a> {
         let parts = &self.parts;
-        let queries = LaneQueries::new(tables, &parts.core, &parts.sources.hq_receipts);
+        let queries = LaneQueries::new(tables, &parts.sources);
         self.follow_cluster_version(&queries.store);
         let settings = queries.store.settings();
         let wall_ms = self.parts.core.clock.wall_ms();
@@ -80,7 +81,7 @@ impl Task {
         let book = books.at(pinned, store).map_err(|e| unreadable(&e))?;
         let newest = books.at(store.version(), store);
         let newest = newest.map_err(|e| unreadable(&e))?;
-        let rights = queries.rights(&parts.raft.borrow());
+        let shares = parts.sources.rights.wallet().shares();
         let context = Context {
             reference: store,
             book: &book,
@@ -93,8 +94,8 @@ impl Task {
             lane_name: &parts.core.identity.lane_name,
             queries,
             lookups: Some(lookups),
-            rights: &rights,
-            terminal: parts.terminal.as_deref(),
+            rights: Rights::of(&shares, is_cut_off(&parts.raft.borrow())),
+            terminal: parts.terminal.as_ref().map(|terminal| terminal.name()),
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
         };
@@ -103,12 +104,18 @@ impl Task {
         Ok(match decision {
             Ok(mut events) => {
                 note_place(&mut events, self.now.head);
+                note_route(&mut events, parts.terminal.as_deref());
+                parts.sources.rights.spend(&events);
                 if let Some(Event::DateConfirmed { at, .. }) = events.last_mut() {
                     *at = self.time.rezoned(*at, &settings.time_zone);
                 }
                 Decision::Made(events, None)
             }
             Err(Undecided::Refused(refusal)) => {
+                let unknown = unknown(&refusal).filter(|_| queries.is_behind());
+                let refusal = unknown.map_or(refusal, |what| Refusal::NotConfirmed {
+                    what: what.name().said(settings.language),
+                });
                 let events = input.events_of_refusal(register, &refusal, &context);
                 Decision::Made(events, Some(Problem::refused(refusal, settings.language)))
             }
@@ -142,6 +149,16 @@ impl Task {
     }
 }
 
+/// What a refusal says does not exist. A lane that is still reading its siblings' entries cannot know that.
+fn unknown(refusal: &Refusal) -> Option<Scarce> {
+    match refusal {
+        Refusal::UnknownSlip { slip } => Some(Scarce::Slip(slip.clone())),
+        Refusal::UnknownGiftCard { number } => Some(Scarce::GiftCard(number.clone())),
+        Refusal::UnknownCredit { number } => Some(Scarce::CreditNote(number.clone())),
+        _ => None,
+    }
+}
+
 fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {
     let hash = blake3::keyed_hash(key, text.as_bytes());
     u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
@@ -153,5 +170,17 @@ fn note_place(events: &mut [Event], head: Head) {
         && let Signing::Begun { after, .. } = what
     {
         *after = head.next_seq - 1;
+    }
+}
+
+/// Says how a lane that takes the sale over reaches the card terminal.
+fn note_route(events: &mut [Event], terminal: Option<&dyn CardTerminal>) {
+    for event in events {
+        if let Event::CardAsked { ask } = event
+            && ask.inherited.is_none()
+            && ask.route.is_none()
+        {
+            ask.route = terminal.map(CardTerminal::route);
+        }
     }
 }

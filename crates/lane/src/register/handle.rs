@@ -15,7 +15,7 @@ use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::register::inputs::Input;
-use crate::register::needs::NeedSources;
+use crate::register::needs::{NeedSources, PATIENCE};
 
 /// The register as it stands, durable.
 #[derive(Clone, Debug, Default)]
@@ -72,7 +72,7 @@ pub struct RegisterHandle {
     pub(super) carries: mpsc::Sender<Carry>,
     pub state: watch::Receiver<Arc<RegisterState>>,
     pub(super) events: broadcast::Sender<Arc<LaneEvent>>,
-    pub(super) sources: Arc<NeedSources>,
+    pub sources: Arc<NeedSources>,
 }
 
 impl RegisterHandle {
@@ -107,6 +107,7 @@ impl RegisterHandle {
             input,
             lookups: Lookups::default(),
         };
+        let mut patience = PATIENCE;
         loop {
             let (reply, answer) = oneshot::channel();
             let sent = self.requests.send((question, reply)).await;
@@ -117,7 +118,9 @@ impl RegisterHandle {
             };
             question = *again;
             let after = self.state.borrow().seq;
-            let fetched = self.sources.fetch(needs, after, &mut question.lookups);
+            let fetched = self
+                .sources
+                .fetch(needs, after, &mut question.lookups, &mut patience);
             fetched.await;
         }
     }
@@ -164,7 +167,7 @@ impl RegisterHandle {
         written.unwrap_or_else(|| Err("This lane is closing.".to_owned()))
     }
 
-    async fn write(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
+    pub(crate) async fn write(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
         let (reply, written) = oneshot::channel();
         self.carries.send((facts, reply)).await.ok()?;
         written.await.ok()

@@ -12,6 +12,8 @@ use sale::{
 
 pub enum Input {
     Command(CommandRequest),
+    /// Another lane may have taken the open sale over.
+    Surrender,
     /// The card terminal says what became of the question with this number.
     Card {
         number: u64,
@@ -62,6 +64,7 @@ impl Input {
             Input::Card { .. }
             | Input::Charged { .. }
             | Input::Signing(_)
+            | Input::Surrender
             | Input::Prove { .. }
             | Input::Vouch { .. }
             | Input::Approved { .. } => None,
@@ -77,6 +80,7 @@ impl Input {
             Input::Command(request) => decide(register, &request.command, context)?,
             Input::Card { number, answer } => card_answered(register, *number, answer, context)?,
             Input::Charged { stored, answer } => card_charged(register, stored, answer, context)?,
+            Input::Surrender => sale::surrender(register, context),
             Input::Signing(what) => signing(register, what.clone(), context.now),
             Input::Prove {
                 employee,
@@ -123,6 +127,7 @@ impl Input {
             Input::Card { .. }
             | Input::Charged { .. }
             | Input::Signing(_)
+            | Input::Surrender
             | Input::Approved { .. } => Vec::new(),
         }
     }

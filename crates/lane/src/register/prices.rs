@@ -6,10 +6,12 @@ use catalog::Reference;
 use ledger::StoreView;
 use money::Money;
 use sale::{
-    Context, PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key, price_check, why,
+    Context, PriceCheck, PromotionVerdict, Refusal, Register, Rights, gift_card_key, price_check,
+    why,
 };
 
 use crate::register::books::BookCache;
+use crate::register::rights::is_cut_off;
 use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
 
@@ -40,7 +42,12 @@ impl Lane {
             let book = books.at(pinned, store)?;
             let newest = books.at(store.version(), store)?;
             let wall_ms = shared.providers.clock.wall_ms();
-            let rights = queries.rights(&shared.core.consensus.status().borrow());
+            // Nothing is fetched for a question, so a lane that can ask the store counts on getting its rights.
+            let shares = shared.register.sources.rights.wallet().shares();
+            let rights = match is_cut_off(&shared.core.consensus.status().borrow()) {
+                true => Rights::of(&shares, true),
+                false => Rights::SOLE,
+            };
             let worked_out = work_out(
                 &state.register,
                 &Context {
@@ -55,7 +62,7 @@ impl Lane {
                     lane_name: &shared.core.identity.lane_name,
                     queries,
                     lookups: None,
-                    rights: &rights,
+                    rights,
                     terminal: None,
                     keyed_hash: &|_| 0,
                     pin_matches: &|_, _| false,

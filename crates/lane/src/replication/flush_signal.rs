@@ -3,7 +3,7 @@
 //!
 //! Batching costs the cashier nothing: a scan is durable on its own lane already, and it leaves long
 //! before the next item is in hand. It saves each sibling a commit per scan, and the store's log an
-//! entry per scan. Copies to siblings are always batched, unless a paper waits for one of them
+//! entry per scan. Copies to siblings are batched for 10 ms, unless a paper waits for one of them
 //! ([`FlushSignal::copy_at_once`]): once the lanes agree on a receipt it is on most of their disks, and
 //! the extra commits would only delay that.
 
@@ -16,6 +16,8 @@ use tokio::sync::watch;
 
 /// How long an entry may wait for others to go with it.
 const LINGER: Duration = Duration::from_millis(50);
+/// The same for a copy, which is on a sibling's disk within 50 ms.
+const COPY_LINGER: Duration = Duration::from_millis(10);
 /// Flush without waiting once this many entries are pending.
 const PENDING_MAX: Seq = 64;
 
@@ -49,16 +51,16 @@ impl FlushSignal {
 
     /// Returns when the entries from `from` on, the last being before `end`, should be offered.
     pub async fn gather(&self, from: Seq, end: Seq) {
-        self.linger(&self.urgent, from, end).await;
+        self.linger(&self.urgent, LINGER, from, end).await;
     }
 
     /// Returns when the entries from `from` on, the last being before `end`, should be copied.
     pub async fn gather_copies(&self, from: Seq, end: Seq) {
-        self.linger(&self.awaited, from, end).await;
+        self.linger(&self.awaited, COPY_LINGER, from, end).await;
     }
 
     /// Waits for more entries, unless one from `from` on is to be flushed at once.
-    async fn linger(&self, hurried: &watch::Sender<Seq>, from: Seq, end: Seq) {
+    async fn linger(&self, hurried: &watch::Sender<Seq>, limit: Duration, from: Seq, end: Seq) {
         if end.saturating_sub(from) >= PENDING_MAX {
             return;
         }
@@ -66,7 +68,7 @@ impl FlushSignal {
         tokio::select! {
             biased;
             _ = hurried.wait_for(|seq| *seq >= from) => {}
-            () = self.clock.sleep(LINGER) => {}
+            () = self.clock.sleep(limit) => {}
         }
     }
 }

@@ -15,8 +15,8 @@ use money::{Currency, Money, Rate};
 use promotions::workload::{self, Product, SplitMix};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    Command, Context, Event, LocalRights, LocalTime, PayWith, Receipt, Refusal, Register,
-    Undecided, card_answered, decide, evolve,
+    Command, Context, Event, LocalTime, PayWith, Receipt, Refusal, Register, Rights, Undecided,
+    card_answered, decide, evolve,
 };
 use testkit::words::said_by_terminal;
 
@@ -205,7 +205,7 @@ impl Lane {
             lane_name: "Lane",
             queries: &view,
             lookups: None,
-            rights: &LocalRights,
+            rights: Rights::SOLE,
             terminal: Some("T1"),
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,

@@ -19,6 +19,7 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let by = "102".into();
     let event = match words.as_slice() {
         [how @ ("new" | "edit"), id, rest @ ..] => Event::CustomerKept {
+            base: Default::default(),
             customer: (*id).into(),
             created: *how == "new",
             fields: fields(rest),

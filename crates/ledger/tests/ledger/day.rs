@@ -18,6 +18,9 @@ fn ingest(shop: &mut Shop, entries: Vec<Entry>) {
 
 fn cart(lane: LaneId) -> Cart {
     Cart {
+        offers: Vec::new(),
+        rights: Vec::new(),
+        turn: 0,
         id: CartId { lane, number: 1 },
         book: catalog::BookVersion(1),
         day: BusinessDay(DAY.to_owned()),
@@ -48,6 +51,7 @@ pub fn suspended(letter: char) -> Fact {
 
 pub fn resumed(letter: char) -> Fact {
     fact(Event::Resumed {
+        from: None,
         slip: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),

@@ -68,6 +68,7 @@ fn all_commands() -> Vec<Proposal> {
             }],
         },
         Proposal::Reference {
+            at_ms: 0,
             author: by(),
             records: records(),
         },
@@ -111,12 +112,43 @@ fn all_commands() -> Vec<Proposal> {
         Proposal::Publish {
             number: 7,
             after: 4,
+            at_ms: 0,
             author: "head office".to_owned(),
             records: vec![Record::Promotions("schema = 1".to_owned())],
             left_out: vec!["A record cannot be read.".to_owned()],
         },
     ]);
+    commands.extend(commands_about_rights());
     commands
+}
+
+fn commands_about_rights() -> [Proposal; 3] {
+    assert_complete(&samples::scarce_things());
+    let wants = samples::shares()
+        .into_iter()
+        .map(|share| ledger::Want { share, ahead: 3 });
+    let transfers = || {
+        vec![ledger::Transfer {
+            balance: "USD/gift:G-1".to_owned(),
+            store: crate::shop::STORE,
+            total: 2000,
+        }]
+    };
+    [
+        Proposal::Claim {
+            lane: lane('a'),
+            entries: Vec::new(),
+            wants: wants.collect(),
+        },
+        Proposal::Away {
+            lane: lane('b'),
+            next_seq: 301,
+        },
+        Proposal::Transfer {
+            take: transfers(),
+            give: transfers(),
+        },
+    ]
 }
 
 /// One record of each kind, with all that it can say.

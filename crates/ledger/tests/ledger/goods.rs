@@ -94,6 +94,7 @@ fn more_than_a_day_may_come_to_goes_to_a_person_once() {
         ..UnreceiptedReturns::default()
     };
     shop.apply(&Proposal::Reference {
+        at_ms: 0,
         author: "manager".to_owned(),
         records: vec![Record::Settings(Settings {
             unreceipted_returns: Box::new(limits),

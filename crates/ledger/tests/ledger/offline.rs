@@ -38,6 +38,7 @@ pub fn paid_offline() -> Receipt {
     receipt.tenders = vec![Tender::Card {
         amount: usd(198),
         card: Box::new(CardPaid {
+            route: None,
             number: 7,
             terminal: "POI-1".to_owned(),
             approval: approval(198, "read-1", Some("1-a/POI-1@192.0.2.1:10000")),

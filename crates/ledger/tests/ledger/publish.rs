@@ -11,6 +11,7 @@ fn publication(number: u64, after: u64, records: Vec<Record>) -> Proposal {
     Proposal::Publish {
         number,
         after,
+        at_ms: 0,
         author: "head office".to_owned(),
         records,
         left_out: Vec::new(),
@@ -71,6 +72,7 @@ fn what_a_store_cannot_use_is_before_a_person_and_blocks_nothing() {
     shop.apply(&Proposal::Publish {
         number: 1,
         after: 0,
+        at_ms: 0,
         author: "head office".to_owned(),
         records: vec![milk(100), Record::Item(foreign), milk(105)],
         left_out: vec!["A record is of a later release.".to_owned()],

@@ -255,7 +255,11 @@ fn a_store_has_one_currency() {
         let mut shop = shop();
         shop.change(before);
         let author = "test".to_owned();
-        let outcome = shop.apply(&Proposal::Reference { author, records });
+        let outcome = shop.apply(&Proposal::Reference {
+            at_ms: 0,
+            author,
+            records,
+        });
         match (&outcome, refused) {
             (Outcome::Changed { .. }, None) => {}
             (Outcome::Refused { reason }, Some(part)) => {

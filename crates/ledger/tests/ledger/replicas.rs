@@ -14,6 +14,7 @@ fn history() -> Vec<Proposal> {
     let mut commands = creation("abc");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let reference = |records| Proposal::Reference {
+        at_ms: 0,
         author: "test".to_owned(),
         records,
     };
@@ -91,7 +92,7 @@ fn this_history_gives_this_state() {
     for command in history() {
         shop.apply(&command);
     }
-    expect!["250b66839dc4848b82e3c678ea1cf01825342dee2bf213ac7bd29618651cc0ad"]
+    expect!["a1a2cfa2ddbf836da37a510efe682829d1ccddab66fc23552a8dab90e0b309dd"]
         .assert_eq(&stored_hash(&shop.tables).unwrap().to_string());
 }
 

@@ -196,6 +196,7 @@ fn refunded(id: &str, tender: u32, minor: i64) -> Receipt {
     receipt.tenders = vec![Tender::Card {
         amount: usd(-minor),
         card: Box::new(CardPaid {
+            route: None,
             number: 3,
             terminal: "POI-1".to_owned(),
             approval: CardApproval {
@@ -291,6 +292,8 @@ fn a_card_payment_in_doubt_and_what_became_of_it_go_to_a_person() {
         let mut shop = Shop::with_lanes("a");
         let mut a = Journal::of('a');
         let ask = Box::new(CardAsk {
+            inherited: None,
+            route: None,
             number: 7,
             cart: CartId {
                 lane: lane('a'),

@@ -44,6 +44,70 @@ fn reason(text: &str) -> OverrideReason {
     }
 }
 
+pub fn scarce_things() -> Vec<sale::Scarce> {
+    use sale::Scarce;
+    let text = str::to_owned;
+    vec![
+        Scarce::Offer {
+            promotion: text("tv"),
+            day: Some(day()),
+            customer: Some("700".into()),
+            limit: 50,
+        },
+        Scarce::Coupon(text("SAVE:17")),
+        Scarce::Voucher(text("V-1")),
+        Scarce::GiftCard(text("G-1")),
+        Scarce::CreditNote(text("C1-1")),
+        Scarce::Points("700".into()),
+        Scarce::Account("700".into()),
+        Scarce::Refund(text("1-000042")),
+        Scarce::Unreceipted {
+            day: day(),
+            person: text("700"),
+        },
+        Scarce::Serial {
+            item: "tv".into(),
+            serial: text("SN-1"),
+        },
+        Scarce::Stock("tv".into()),
+        Scarce::Slip(text("S1-1")),
+        Scarce::OpenSale {
+            lane: lane('b'),
+            handover: cart().handover(0),
+            steps: 7,
+        },
+    ]
+}
+
+pub fn shares() -> Vec<sale::Share> {
+    let share = |(number, what)| sale::Share {
+        id: sale::ShareId {
+            started: 300,
+            number,
+        },
+        right: sale::Right { what, units: 2 },
+    };
+    (1..).zip(scarce_things()).map(share).collect()
+}
+
+fn demands() -> Vec<sale::Demand> {
+    vec![sale::Demand::new(scarce_things().remove(0), 2, 400)]
+}
+
+fn rights_held() -> Event {
+    Event::RightsHeld {
+        cart: cart(),
+        rights: vec![shares().remove(0).right],
+        drawn: shares(),
+        risk: Some(Box::new(sale::Risk {
+            taken: demands(),
+            day: day(),
+            by: Some(reason("a regular")),
+            seen: vec![(lane('b'), 301)],
+        })),
+    }
+}
+
 /// All that can decide on a price besides the lines.
 fn terms() -> Terms {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
@@ -269,6 +333,7 @@ pub fn tenders() -> Vec<Tender> {
 
 fn card_paid() -> CardPaid {
     CardPaid {
+        route: None,
         number: 7,
         terminal: "POI-1".to_owned(),
         approval: card_approval(),
@@ -342,6 +407,11 @@ pub fn card_answers() -> [CardAnswer; 3] {
 fn card_events() -> Vec<Event> {
     let ask = |work| {
         Box::new(CardAsk {
+            route: Some("L1/POI-1@10.0.0.20:10000".to_owned()),
+            inherited: Some(sale::InheritedAsk {
+                number: 5,
+                handover: cart().handover(0),
+            }),
             number: 7,
             cart: cart(),
             terminal: "POI-1".to_owned(),
@@ -389,6 +459,9 @@ fn card_events() -> Vec<Event> {
 /// A sale with all that one can have.
 fn full_cart(phase: CartPhase) -> Cart {
     Cart {
+        offers: demands(),
+        rights: vec![shares().remove(0).right],
+        turn: 1,
         id: cart(),
         book: BookVersion(7),
         day: day(),
@@ -614,6 +687,7 @@ fn price_events() -> Vec<Event> {
         Event::LimitsKnown {
             cart,
             rights: terms().rights,
+            offers: demands(),
             standing: Some(Box::new(terms().standing)),
             given: [("tv".to_owned(), 1)].into(),
         },
@@ -674,10 +748,22 @@ fn desk_events() -> Vec<Event> {
         },
         Event::Resumed {
             slip: "S1-1".to_owned(),
-            open: Box::new(paying),
+            open: Box::new(paying.clone()),
+            from: Some(sale::TakenFrom {
+                lane: lane('b'),
+                number: 2,
+                steps: 7,
+                has_card: true,
+            }),
             by: by(),
             at: at(),
         },
+        Event::Surrendered {
+            open: Box::new(paying),
+            to: 2,
+            at: at(),
+        },
+        rights_held(),
     ]
 }
 
@@ -815,6 +901,7 @@ fn other_events() -> Vec<Event> {
         Event::CustomerKept {
             customer: "700".into(),
             created: true,
+            base: [(CustomerField::Name, "Grace H.".to_owned())].into(),
             fields: said.into(),
             by: by(),
             at,
@@ -867,6 +954,13 @@ pub fn facts() -> Vec<Fact> {
     let mut facts = vec![
         started,
         Fact::LaneClosed,
+        Fact::SharesReturned {
+            shares: vec![shares()[0].id],
+        },
+        Fact::ClockCorrected {
+            machine_ms: 1_577_836_800_000,
+            now_ms: at().unix_ms,
+        },
         Fact::Audit {
             by: "102".to_owned(),
             action: ledger::AuditAction::ViewedCustomers(vec!["700".into()]),

@@ -72,7 +72,11 @@ impl Shop {
     /// Changes reference data; gives the book version.
     pub fn change(&mut self, records: Vec<Record>) -> BookVersion {
         let author = "test".to_owned();
-        match self.apply(&Proposal::Reference { author, records }) {
+        match self.apply(&Proposal::Reference {
+            at_ms: 0,
+            author,
+            records,
+        }) {
             Outcome::Changed { version } => version,
             other => panic!("{other:?}"),
         }

@@ -64,7 +64,6 @@ worded! {
         ChargedLater,
         /// The number of a gift card or a credit note.
         SpentSince { number: String, left: Money },
-        MayBeSpent(number: String),
         /// The text that a lane sent.
         Told(words: String),
     }

@@ -156,7 +156,7 @@ fn a_customer_has_it_once_in_two_open_sales() {
 }
 
 #[test]
-fn a_lane_that_is_cut_off_begins_to_give_nothing_that_is_limited_in_the_store() {
+fn a_lane_that_is_cut_off_gives_no_more_than_its_share() {
     let words = |lane: &Lane| -> Vec<String> {
         let cart = lane.register.cart.as_ref().unwrap();
         let used_up = used_up(cart, &lane.promotions, lane.now, lane.cut_off);
@@ -174,13 +174,27 @@ fn a_lane_that_is_cut_off_begins_to_give_nothing_that_is_limited_in_the_store() 
         words(&lane),
         ["The first 50: not while this lane is cut off"]
     );
-    lane.cut_off = false;
+    let what = sale::Scarce::Offer {
+        promotion: "first-50".to_owned(),
+        day: None,
+        customer: None,
+        limit: 50,
+    };
+    let id = sale::ShareId {
+        started: 1,
+        number: 1,
+    };
+    lane.shares.push(sale::Share {
+        id,
+        right: sale::Right { what, units: 2 },
+    });
     lane.all("scan 4006381333931");
-    assert_eq!((off(&lane), words(&lane)), (300, vec![]));
-    // It keeps what it was told, as far as that is still left.
-    lane.cut_off = true;
+    assert_eq!(off(&lane), 300);
     lane.all("scan bread");
-    assert_eq!((off(&lane), words(&lane)), (500, vec![]));
+    assert_eq!(off(&lane), 500);
+    lane.all("scan bread");
+    assert_eq!(off(&lane), 500);
+    // It keeps that as far as it is still left.
     lane.shared.given_elsewhere.insert("first-50".into(), 49);
     lane.all("scan 4006381333931");
     assert_eq!(off(&lane), 300);

@@ -135,6 +135,9 @@ fn a_sale_is_priced_again_from_its_receipt() {
     let receipt = lane.register.last_receipt.as_deref().unwrap();
     assert_eq!(receipt.totals.promotions.len(), 5);
     let cart = Cart {
+        offers: Vec::new(),
+        rights: Vec::new(),
+        turn: 0,
         id: receipt.cart,
         book: receipt.book,
         day: receipt.day.clone(),

@@ -13,10 +13,10 @@ use catalog::{
 use money::{Currency, Money, Quantity, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    BusinessDay, Cart, CartId, Command, Context, CutOff, Event, LaneAtClose, LaneId, LocalRights,
-    LocalTime, Lookups, Need, PriceCheck, PromotionUses, PurchaseHistory, Receipt, ReceiptCode,
-    Refusal, Register, SoldReceipt, StoreId, StoreQueries, Totals, Undecided, account_key,
-    card_answered, card_charged, decide, events_of_refusal, evolve, points_key, price, price_check,
+    BusinessDay, Cart, CartId, Command, Context, Event, LaneAtClose, LaneId, LocalTime, Lookups,
+    Need, PriceCheck, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, Refusal, Register,
+    Rights, SoldReceipt, StoreId, StoreQueries, Totals, Undecided, account_key, card_answered,
+    card_charged, decide, events_of_refusal, evolve, points_key, price, price_check,
 };
 use testkit::words::{command, said_by_terminal, said_later};
 
@@ -574,6 +574,8 @@ pub struct Lane {
     pub newest: Option<CompiledBook>,
     /// Whether the lane is cut off from the store.
     pub cut_off: bool,
+    /// What it was granted before that.
+    pub shares: Vec<sale::Share>,
     pub register: Register,
     pub journal: Vec<Event>,
     pub now: LocalTime,
@@ -604,6 +606,7 @@ impl Lane {
             promotions: CompiledBook::compile(&file, Currency::USD).unwrap(),
             newest: None,
             cut_off: false,
+            shares: Vec::new(),
             register: Register::default(),
             journal: Vec::new(),
             now: at(0),
@@ -688,7 +691,7 @@ impl Lane {
             return;
         };
         match need {
-            Need::Weight => {}
+            Need::Right(_) | Need::Journal(_) | Need::Elsewhere { .. } | Need::Weight => {}
             Need::Receipt(code) => {
                 let name = ReceiptCode::name(code, STORE);
                 let told = office.receipts.get(code).cloned();
@@ -718,8 +721,8 @@ impl Lane {
             queries: &self.shared,
             lookups: None,
             rights: match self.cut_off {
-                true => &CutOff,
-                false => &LocalRights,
+                true => Rights::of(&self.shares, true),
+                false => Rights::SOLE,
             },
             terminal: self.terminal,
             // Scenarios spell out the numbers of credit notes; coupons only have to differ.
@@ -743,6 +746,9 @@ impl Lane {
         for event in &events {
             evolve(&mut self.register, event);
             self.shared.learn(event, &self.books);
+            if let (Event::RightsHeld { drawn, .. }, [share]) = (event, &mut self.shares[..]) {
+                share.right.units -= drawn.iter().map(|part| part.right.units).sum::<i64>();
+            }
         }
         self.journal.extend(events);
     }

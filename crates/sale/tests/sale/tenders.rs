@@ -224,7 +224,10 @@ fn a_lane_that_is_cut_off_takes_no_points() {
     };
     lane.all("in 101 1111 / scan book / customer 701 / cash / scan bread / customer 701");
     lane.cut_off = true;
-    assert_eq!(lane.submit("with points"), Err(Refusal::PointsCutOff));
+    assert!(matches!(
+        lane.submit("with points"),
+        Err(Refusal::RiskNeeded { .. })
+    ));
     lane.cut_off = false;
     lane.all("with points");
 }

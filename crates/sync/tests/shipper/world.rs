@@ -155,6 +155,14 @@ struct FakeLink(Arc<Mutex<FakeHq>>);
 
 #[async_trait]
 impl HqLink for FakeLink {
+    async fn rights(
+        &self,
+        _: StoreId,
+        _: wire::HqRightsRequest,
+    ) -> Result<wire::HqRights, HqLinkError> {
+        unreachable!("neither the shipper nor the taker asks for rights")
+    }
+
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let unreachable = || HqLinkError::Unreachable("the line is down".to_owned());
         let late = {
@@ -195,6 +203,7 @@ impl HqLink for FakeLink {
         let next = hq.published.iter().find(|number| **number > after);
         let next = next.map(|number| HqPublication {
             number: *number,
+            at_ms: 0,
             author: "Ada".to_owned(),
             records: Vec::new(),
         });

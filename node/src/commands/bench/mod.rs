@@ -4,6 +4,7 @@ mod failover;
 mod import;
 mod pending;
 mod promotions;
+mod rights;
 mod sale;
 mod selling;
 mod store;
@@ -26,6 +27,8 @@ pub enum BenchCommand {
     Import(import::BenchImportArgs),
     /// How long baskets of real size take to price, against books of 10 to 10,000 promotions.
     Promotions(BenchPromotionsArgs),
+    /// Scarce things: spending from a share, asking the store, and many lanes that sell one limited item.
+    Rights(rights::BenchRightsArgs),
     /// The pure core of a register: from a scan to the priced basket, and commands a second.
     Sale(BenchSaleArgs),
     /// A store of three lane processes: scans, commits, failover, start, memory.
@@ -39,6 +42,7 @@ pub fn run(command: BenchCommand) -> anyhow::Result<Report> {
         BenchCommand::Failover(args) => super::runtime()?.block_on(failover::run(&args)),
         BenchCommand::Promotions(args) => promotions::run(&args),
         BenchCommand::Import(args) => super::runtime()?.block_on(import::run(&args)),
+        BenchCommand::Rights(args) => super::runtime()?.block_on(rights::run(&args)),
         BenchCommand::Sale(args) => sale::run(&args),
         BenchCommand::Store(args) => super::runtime()?.block_on(store::run(&args)),
         BenchCommand::Ui(args) => ui::run(&args),

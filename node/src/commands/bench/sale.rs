@@ -21,7 +21,7 @@ use money::{Currency, Money, Rate, Unit};
 use promotions::workload::{self, AT, Product};
 use promotions::{Basket, CompiledBook};
 use sale::{
-    Command, Context, Event, LaneId, LocalRights, LocalTime, NoOtherLanes, Pin, Register, StoreId,
+    Command, Context, Event, LaneId, LocalTime, NoOtherLanes, Pin, Register, Rights, StoreId,
     Totals, Undecided, decide, evolve, price,
 };
 use serde_json::json;
@@ -148,7 +148,8 @@ impl Reference for Shelf {
 }
 
 /// A register without a lane around it.
-struct Till<'a> {
+#[derive(Clone)]
+pub(super) struct Till<'a> {
     shelf: &'a Shelf,
     book: &'a CompiledBook,
     register: Register,
@@ -156,7 +157,7 @@ struct Till<'a> {
 }
 
 impl<'a> Till<'a> {
-    fn open(shelf: &'a Shelf, book: &'a CompiledBook) -> anyhow::Result<Till<'a>> {
+    pub fn open(shelf: &'a Shelf, book: &'a CompiledBook) -> anyhow::Result<Till<'a>> {
         let mut till = Till {
             shelf,
             book,
@@ -174,6 +175,14 @@ impl<'a> Till<'a> {
     }
 
     fn submit(&mut self, command: &Command) -> anyhow::Result<()> {
+        self.submit_with(command, Rights::SOLE).map(drop)
+    }
+
+    pub fn submit_with(
+        &mut self,
+        command: &Command,
+        rights: Rights<'_>,
+    ) -> anyhow::Result<Vec<Event>> {
         let context = Context {
             reference: self.shelf,
             book: self.book,
@@ -186,7 +195,7 @@ impl<'a> Till<'a> {
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,
-            rights: &LocalRights,
+            rights,
             terminal: None,
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
@@ -197,7 +206,7 @@ impl<'a> Till<'a> {
         events
             .iter()
             .for_each(|event| evolve(&mut self.register, event));
-        Ok(())
+        Ok(events)
     }
 
     fn priced(&self) -> Option<Totals> {

@@ -149,29 +149,18 @@ pub(super) async fn start_store(
     folder: &Path,
     catalog: Option<&Path>,
 ) -> anyhow::Result<Vec<LaneProcess>> {
-    let lane_folder = |n: usize| folder.join(format!("lane-{n}"));
-    let first = lane_folder(1);
-    let name = |n: usize| format!("Lane {n}");
-    store::create(&first, "Bench store".to_owned(), name(1), None, None)?;
+    let first = folder.join("lane-1");
+    store::create(
+        &first,
+        "Bench store".to_owned(),
+        "Lane 1".to_owned(),
+        None,
+        None,
+    )?;
     let mut lanes = vec![start_process(&first, &[]).await?];
     import(&lanes[0].client, catalog).await?;
-    for n in 2..=LANES {
-        let invitation = lanes[0].client.invite().await?;
-        let joined = lane_folder(n);
-        let peers = invitation.addresses;
-        join::join_store(&JoinArgs {
-            dir: joined.clone(),
-            code: invitation.code,
-            lane_name: name(n),
-            again: false,
-            wait: 30,
-            network: NetworkOptions {
-                peers,
-                ..NetworkOptions::default()
-            },
-        })
-        .await?;
-        lanes.push(start_process(&joined, &[]).await?);
+    while lanes.len() < LANES {
+        add_lane(folder, &mut lanes).await?;
     }
     for lane in &lanes {
         let voting = |status: &LaneStatus| {
@@ -183,6 +172,25 @@ pub(super) async fn start_store(
         sign_in(&lane.client).await?;
     }
     Ok(lanes)
+}
+
+pub(super) async fn add_lane(folder: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
+    let (number, invitation) = (lanes.len() + 1, lanes[0].client.invite().await?);
+    let joined = folder.join(format!("lane-{number}"));
+    join::join_store(&JoinArgs {
+        dir: joined.clone(),
+        code: invitation.code,
+        lane_name: format!("Lane {number}"),
+        again: false,
+        wait: 30,
+        network: NetworkOptions {
+            peers: invitation.addresses,
+            ..NetworkOptions::default()
+        },
+    })
+    .await?;
+    lanes.push(start_process(&joined, &[]).await?);
+    Ok(())
 }
 
 async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {

@@ -186,7 +186,11 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
 async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
     let author = "bench".to_owned();
     match lane
-        .propose(&ledger::Proposal::Reference { author, records })
+        .propose(&ledger::Proposal::Reference {
+            at_ms: 0,
+            author,
+            records,
+        })
         .await?
     {
         Outcome::Refused { reason } => bail!("{reason}"),

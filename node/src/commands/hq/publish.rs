@@ -3,6 +3,7 @@
 //! Files are read here, as `lanemesh import` reads them; head office is sent records. What is larger
 //! than one publication goes up as several, in order, each of which takes effect by itself.
 
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use anyhow::{Context, bail};
 use catalog::{Record, Settings};
 use clap::Args;
 use hq::{PublicationSummary, Publications, TakenByStore};
+use hq_http::HttpHqLink;
 use lane_http::import::{ImportReport, ImportSource, read_records};
 use ledger::StoreId;
 use money::Currency;
@@ -20,7 +22,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
 
-use crate::commands::import::{content, describe, kind_by_name, read_map};
+use super::preview::Preview;
+use crate::commands::import::{confirm, content, describe, kind_by_name, read_map};
 use crate::production::SystemRandom;
 use crate::report::{Exit, Report};
 
@@ -65,23 +68,52 @@ pub struct PublishArgs {
     /// Who publishes, for people.
     #[arg(long, default_value = "head office")]
     pub author: String,
+    /// Say what would change against what was published before, and publish nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Do not ask before many records change or any loses something.
+    #[arg(long)]
+    pub yes: bool,
 }
 
 pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
     crate::commands::check_name(&args.author)?;
     let stores = stores(&args.store)?;
-    let (records, reports) = read(args)?;
+    let (records, mut reports) = read(args)?;
     if let Some(reason) = records.iter().flatten().find_map(lane::vet::card_data) {
         anyhow::bail!(reason);
     }
     // Each file by itself, so that its rows are merged with what the files before it said.
-    let parts = records
+    let files = records
         .iter()
         .map(|file| cut(file))
-        .collect::<anyhow::Result<Vec<_>>>()?
-        .concat();
-    let count = parts.len();
+        .collect::<anyhow::Result<Vec<_>>>()?;
     let office = HeadOffice::new(&args.office)?;
+    // A store that no publication names has what was published to all.
+    let store = stores
+        .iter()
+        .flatten()
+        .next()
+        .copied()
+        .unwrap_or(StoreId([0xff; 16]));
+    let link = HttpHqLink::new(&office.url, &office.token)?;
+    let preview = office.runtime.block_on(Preview::of(&link, store));
+    let mut preview = preview.context("nothing was published")?;
+    for (parts, report) in files.iter().zip(&mut reports) {
+        for records in parts {
+            report.summary.add(preview.of_records(records.clone())?);
+        }
+    }
+    if args.dry_run {
+        return Ok(report(args, &[], reports));
+    }
+    if !args.yes && std::io::stdin().is_terminal() {
+        for (file, report) in args.files.iter().zip(&reports) {
+            confirm(file, &json!(report)).context("nothing was published")?;
+        }
+    }
+    let parts = files.concat();
+    let count = parts.len();
     let mut numbers: Vec<u64> = Vec::new();
     for records in parts {
         let publish = HqPublish {
@@ -115,7 +147,15 @@ fn report(args: &PublishArgs, numbers: &[u64], reports: Vec<ImportReport>) -> Re
     let left_out: u64 = reports.iter().map(|report| report.rows_left_out).sum();
     let mut lines = vec![text];
     for (file, report) in args.files.iter().zip(&reports) {
-        lines.push(describe(file, &json!(report), "published"));
+        lines.push(describe(
+            file,
+            &json!(report),
+            if args.dry_run {
+                "would be published"
+            } else {
+                "published"
+            },
+        ));
     }
     Report {
         text: lines.join("\n"),

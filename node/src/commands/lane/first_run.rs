@@ -198,7 +198,11 @@ fn taxes(country: &Country, percent: Option<&str>) -> anyhow::Result<Vec<TaxCate
 async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
     let author = FIRST_EMPLOYEE.to_owned();
     match lane
-        .propose(&Proposal::Reference { author, records })
+        .propose(&Proposal::Reference {
+            author,
+            at_ms: lane.providers().clock.wall_ms(),
+            records,
+        })
         .await?
     {
         Outcome::Refused { reason } => bail!("{reason}"),

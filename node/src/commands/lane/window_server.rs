@@ -243,7 +243,9 @@ fn news(lane: &Lane, event: &Event) -> Option<Update> {
             );
             Some(Update::ReportZ(devices::text_of(&paper)))
         }
-        Event::CardAnswered { .. } => Some(Update::Happened(Box::new(event.clone()))),
+        Event::Surrendered { .. } | Event::CardAnswered { .. } => {
+            Some(Update::Happened(Box::new(event.clone())))
+        }
         _ => None,
     }
 }

@@ -1,0 +1,368 @@
+//! The open sale of each lane: where its events are, what it holds, and who has taken it over.
+
+use catalog::Reference;
+use i18n::exception;
+use money::Money;
+use sale::{
+    CardAnswer, CardWork, Cart, CartId, Event, LaneId, OpenSale, Receipt, Register, Right,
+    TakenFrom, Tender, evolve,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::apply::Rules;
+use crate::store::{encode, row};
+use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, TableError};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct OpenSaleRecord {
+    /// See [`Cart::handover`].
+    pub handover: String,
+    /// The global sequences of its events.
+    pub entries: Vec<u64>,
+    pub rights: Vec<Right>,
+    /// See [`sale::Risk::seen`].
+    pub seen: Vec<(LaneId, Seq)>,
+    pub is_taken: bool,
+}
+
+/// A take-over, and what each side counted as paid at the old lane, in minor units.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct HandoverRecord {
+    from: u32,
+    to: u32,
+    counted_minor: i64,
+    /// Whether a request to the card terminal came along.
+    has_card: bool,
+    /// Whether the new lane has yet to hear from the card terminal.
+    awaits_card: bool,
+    /// Known once the old lane has given the sale up.
+    paid_minor: Option<i64>,
+}
+
+/// How a sale ended first.
+#[derive(Serialize, Deserialize)]
+enum FinishedRecord {
+    Receipt(String),
+    /// Kept only for a sale that was taken over.
+    Voided,
+}
+
+fn finished_key(cart: CartId) -> Vec<u8> {
+    [&cart.lane.0[..], &cart.number.to_be_bytes()].concat()
+}
+
+/// What was really paid: a card that was only read is never charged without a receipt.
+fn paid_minor(tenders: &[Tender]) -> i64 {
+    let paid = tenders.iter().filter(|tender| !tender.is_charged_later());
+    paid.fold(0, |sum, tender| sum.saturating_add(tender.amount().minor()))
+}
+
+impl StoreView<'_> {
+    pub(crate) fn open_record(&self, lane: LaneId) -> Result<Option<OpenSaleRecord>, TableError> {
+        row(self.tables, Table::OpenSale, &lane.0)
+    }
+
+    fn handover(&self, name: &str) -> Result<Option<HandoverRecord>, TableError> {
+        row(self.tables, Table::Handover, name.as_bytes())
+    }
+
+    /// The number of the lane that made the take-over with this name.
+    pub fn taker(&self, handover: &str) -> Result<Option<u32>, TableError> {
+        Ok(self.handover(handover)?.map(|record| record.to))
+    }
+
+    /// Whether two lanes have asked the terminal about a request, so that either may have counted it.
+    pub fn is_card_shared(&self, ask: &sale::CardAsk) -> Result<bool, TableError> {
+        let first = self.handover(&ask.cart.handover(0))?;
+        Ok(ask.inherited.is_some() || first.is_some_and(|record| record.has_card))
+    }
+
+    /// A lane's open sale, unless it was taken over.
+    pub fn open_sale_of(&self, lane: &LaneRecord) -> Result<Option<OpenSale>, TableError> {
+        let Some(record) = self.open_record(lane.lane)?.filter(|open| !open.is_taken) else {
+            return Ok(None);
+        };
+        let mut register = Register::default();
+        let lost = usize::from(planted::is("take-over-loses-a-scan"));
+        for global in &record.entries[..record.entries.len() - lost] {
+            let Some(event) = self.event(*global)? else {
+                return Ok(None);
+            };
+            evolve(&mut register, &event);
+        }
+        let card = register.cards.open.map(|open| open.ask);
+        Ok(register.cart.map(|cart| OpenSale {
+            from: TakenFrom {
+                lane: lane.lane,
+                number: lane.number,
+                steps: record.entries.len() as u64,
+                has_card: card.is_some(),
+            },
+            cart: Cart {
+                rights: record.rights,
+                ..cart
+            },
+            card,
+        }))
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Follows a lane's open sale. A receipt has been counted before, so its rights are no longer needed.
+    pub(crate) fn follow_sale(
+        &mut self,
+        entry: &Entry,
+        global: u64,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let mut open = StoreView::new(self.tables).open_record(entry.lane)?;
+        let before = open.as_ref().map(|open| open.rights.clone());
+        match event {
+            Event::CartOpened { cart, .. } => open = Some(self.opened(cart.handover(0), &[])?),
+            Event::Resumed {
+                slip,
+                open: cart,
+                from,
+                ..
+            } => {
+                if let Some(from) = from {
+                    self.taken_over(entry, slip, cart, from)?;
+                }
+                open = Some(self.opened(cart.handover(), &cart.rights)?);
+            }
+            Event::RightsHeld {
+                rights,
+                drawn,
+                risk,
+                ..
+            } => {
+                self.draw(entry.lane, drawn, risk.as_deref())?;
+                if let Some(open) = &mut open {
+                    open.rights.clone_from(rights);
+                    if let Some(risk) = risk {
+                        open.seen.clone_from(&risk.seen);
+                    }
+                }
+            }
+            Event::CardAnswered { ask, answer, .. } => {
+                self.inherited_card(entry, ask, Some(answer))?
+            }
+            Event::CardLeft { ask, .. } => self.inherited_card(entry, ask, None)?,
+            Event::Completed { receipt, .. } => {
+                self.finished(entry, receipt)?;
+                open = None;
+            }
+            Event::Surrendered { open: cart, .. } => {
+                self.compare(entry, &cart.handover(), |record| {
+                    record.paid_minor = Some(paid_minor(&cart.tenders))
+                })?;
+                open = None;
+            }
+            Event::CartVoided { cart, .. } => match open.take().filter(|open| open.is_taken) {
+                Some(old) => {
+                    self.compare(entry, &old.handover, |record| record.paid_minor = Some(0))?
+                }
+                None => self.given_up(entry, *cart)?,
+            },
+            Event::Suspended { .. } => open = None,
+            _ => {}
+        }
+        self.put_open_sale(entry.lane, before, open, global)
+    }
+
+    /// `before` is what the lane's sale held before the entry `global`, if there was one.
+    fn put_open_sale(
+        &mut self,
+        lane: LaneId,
+        before: Option<Vec<Right>>,
+        open: Option<OpenSaleRecord>,
+        global: u64,
+    ) -> Result<(), TableError> {
+        if before.is_none() && open.is_none() {
+            return Ok(());
+        }
+        let after = open.as_ref().map_or(&[][..], |open| &open.rights);
+        self.hold(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
+        let value = open.map(|mut open| {
+            open.entries.push(global);
+            encode(&open)
+        });
+        self.tables.set(Table::OpenSale, &lane.0, value.as_deref())
+    }
+
+    fn opened(&self, handover: String, rights: &[Right]) -> Result<OpenSaleRecord, TableError> {
+        // Without a quorum, a take-over can reach the store before the sale does.
+        let is_taken = StoreView::new(self.tables).handover(&handover)?.is_some();
+        Ok(OpenSaleRecord {
+            handover,
+            is_taken,
+            rights: rights.to_vec(),
+            ..OpenSaleRecord::default()
+        })
+    }
+
+    fn taken_over(
+        &mut self,
+        entry: &Entry,
+        name: &str,
+        cart: &Cart,
+        from: &TakenFrom,
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let to = store.lane(entry.lane)?.map_or(0, |lane| lane.number);
+        if let Some(first) = store.taker(name)? {
+            let twice = exception::TakenOverTwice {
+                lane: from.number,
+                first,
+                second: to,
+            };
+            return self.exception(ExceptionKind::ResumedTwice, Some(entry), twice.note());
+        }
+        if let Some(mut old) = store
+            .open_record(from.lane)?
+            .filter(|old| old.handover == name)
+        {
+            self.hold(
+                &Holder::Sale(from.lane),
+                &std::mem::take(&mut old.rights),
+                &[],
+            )?;
+            old.is_taken = true;
+            self.put(Table::OpenSale, &from.lane.0, &old)?;
+            self.no_longer_stranded(from.lane, entry)?;
+        }
+        let record = HandoverRecord {
+            from: from.number,
+            to,
+            counted_minor: paid_minor(&cart.tenders),
+            has_card: from.has_card,
+            awaits_card: from.has_card,
+            paid_minor: None,
+        };
+        self.put(Table::Handover, name.as_bytes(), &record)
+    }
+
+    /// Counts what became of a card request that came with a sale; `None` if it was left to a person.
+    fn inherited_card(
+        &mut self,
+        entry: &Entry,
+        ask: &sale::CardAsk,
+        answer: Option<&CardAnswer>,
+    ) -> Result<(), TableError> {
+        let Some(inherited) = &ask.inherited else {
+            return Ok(());
+        };
+        let minor = match (answer, &ask.work) {
+            (Some(CardAnswer::Doubtful { .. }), _) => return Ok(()),
+            (Some(CardAnswer::Approved { approval }), CardWork::Pay { amount, .. }) => {
+                amount.minor().min(approval.amount.minor())
+            }
+            (Some(CardAnswer::Approved { .. }), work) => work.amount().minor().saturating_neg(),
+            _ => 0,
+        };
+        self.compare(entry, &inherited.handover, |record| {
+            if std::mem::take(&mut record.awaits_card) {
+                record.counted_minor = record.counted_minor.saturating_add(minor);
+            }
+        })
+    }
+
+    /// Once both sides of a take-over have reported, tells a person of money that only one of them knows.
+    fn compare(
+        &mut self,
+        entry: &Entry,
+        name: &str,
+        report: impl FnOnce(&mut HandoverRecord),
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let Some(mut record) = store.handover(name)? else {
+            return Ok(());
+        };
+        let currency = store.settings().currency;
+        report(&mut record);
+        if let Some(paid) = record.paid_minor.take_if(|_| !record.awaits_card)
+            && paid != record.counted_minor
+        {
+            let [paid, counted] =
+                [paid, record.counted_minor].map(|minor| Money::from_minor(minor, currency));
+            let differs = exception::PaymentsDiffer {
+                from: record.from,
+                to: record.to,
+                paid,
+                counted,
+            };
+            self.exception(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
+        }
+        self.put(Table::Handover, name.as_bytes(), &record)
+    }
+
+    /// Notes that a sale was voided after a take-over: the old lane may have finished it.
+    fn given_up(&mut self, entry: &Entry, cart: CartId) -> Result<(), TableError> {
+        if StoreView::new(self.tables)
+            .handover(&cart.handover(0))?
+            .is_none()
+        {
+            return Ok(());
+        }
+        match row(self.tables, Table::Finished, &finished_key(cart))? {
+            Some(FinishedRecord::Receipt(receipt)) => self.finished_and_voided(entry, &receipt),
+            _ => self.put(
+                Table::Finished,
+                &finished_key(cart),
+                &FinishedRecord::Voided,
+            ),
+        }
+    }
+
+    fn finished_and_voided(&mut self, entry: &Entry, receipt: &str) -> Result<(), TableError> {
+        let told = exception::FinishedAndVoided { receipt };
+        self.exception(ExceptionKind::PaymentsDiffer, Some(entry), told.note())
+    }
+
+    /// The first receipt of a sale stands; a second one goes to a person.
+    fn finished(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+        let key = finished_key(receipt.cart);
+        let first = match row(self.tables, Table::Finished, &key)? {
+            Some(FinishedRecord::Receipt(first)) => first,
+            Some(FinishedRecord::Voided) => return self.finished_and_voided(entry, &receipt.id),
+            None => {
+                return self.put(
+                    Table::Finished,
+                    &key,
+                    &FinishedRecord::Receipt(receipt.id.clone()),
+                );
+            }
+        };
+        let store = StoreView::new(self.tables);
+        // A slip that was resumed twice has been reported as such.
+        if store.handover(&receipt.cart.handover(0))?.is_none() {
+            return Ok(());
+        }
+        let twice = exception::FinishedTwice {
+            first: &first,
+            second: &receipt.id,
+            total: receipt.totals.total,
+            lane: self.lane_number(entry.lane)?,
+        };
+        let mut message = twice.note();
+        let charge = |tender: &Tender| match tender {
+            Tender::Card { card, .. } => Some(card.approval.transaction.clone()),
+            _ => None,
+        };
+        let earlier = store
+            .sold_receipt(&first, None)?
+            .map(|sold| sold.receipt.tenders)
+            .unwrap_or_default();
+        for tender in receipt.tenders.iter().filter(|own| {
+            charge(own).is_some() && earlier.iter().any(|other| charge(other) == charge(own))
+        }) {
+            message = message.and(
+                exception::PostedTwice {
+                    amount: tender.amount(),
+                }
+                .note(),
+            );
+        }
+        self.exception(ExceptionKind::FinishedTwice, Some(entry), message)
+    }
+}

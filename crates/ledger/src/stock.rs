@@ -1,0 +1,98 @@
+//! Stock: what sales, deliveries and imports do to it. It never refuses a sale, because the goods are on the counter.
+
+use catalog::ItemId;
+use i18n::exception;
+use sale::{BusinessDay, Line, Receipt, StockMove};
+
+use crate::apply::Rules;
+use crate::store::{lot_key, row};
+use crate::{Entry, ExceptionKind, StoreView, Table, TableError};
+
+/// Where the receipt is kept that sold the last piece, until the item is delivered or counted.
+fn last_piece_key(item: &ItemId) -> Vec<u8> {
+    [b"last-piece/", item.0.as_bytes()].concat()
+}
+
+impl StoreView<'_> {
+    /// What imports have added to an item's stock, in thousandths. The rest of it follows from the journals.
+    pub fn imported_milli(&self, item: &ItemId) -> Result<i64, TableError> {
+        Ok(row(self.tables, Table::StockImported, item.0.as_bytes())?.unwrap_or(0))
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn import_stock(&mut self, item: &ItemId, milli: i64) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let before = store.stock_known(item)?;
+        let added = milli
+            .saturating_sub(before.unwrap_or(0))
+            .saturating_add(store.imported_milli(item)?);
+        if before == Some(0) {
+            self.forget_last_piece(item)?;
+        }
+        self.put(Table::StockImported, item.0.as_bytes(), &added)?;
+        self.put(Table::Stock, item.0.as_bytes(), &milli)
+    }
+
+    pub(crate) fn forget_last_piece(&mut self, item: &ItemId) -> Result<(), TableError> {
+        self.tables.set(Table::Meta, &last_piece_key(item), None)
+    }
+
+    /// Tells a person, once, of a sale that follows the sale of the last piece on the same day. Goods that were never in stock
+    /// have no last piece, so a store that keeps no stock is told nothing.
+    pub(crate) fn sell_stock(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        line: &Line,
+    ) -> Result<(), TableError> {
+        let moves = line.stock_moves();
+        for StockMove { item, milli, .. } in moves.iter().filter(|moved| moved.milli < 0) {
+            let key = last_piece_key(item);
+            let before = StoreView::new(self.tables)
+                .stock_known(item)?
+                .map(i128::from);
+            if before == Some(-milli) {
+                self.put(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
+            } else if before == Some(0)
+                && let Some((first, day)) =
+                    row::<(String, BusinessDay)>(self.tables, Table::Meta, &key)?
+                && first != receipt.id
+                && day == receipt.day
+            {
+                self.forget_last_piece(item)?;
+                let told = exception::LastOneTwice {
+                    item,
+                    description: &line.description,
+                    first,
+                    second: &receipt.id,
+                };
+                self.exception(ExceptionKind::StockBelowZero, Some(entry), told.note())?;
+            }
+        }
+        self.move_stock(&moves)
+    }
+
+    /// Adds to what is in stock. Only damaged lines reach the bounds, and stock that far off needs
+    /// counting anyway.
+    pub(crate) fn move_stock(&mut self, moves: &[StockMove<'_>]) -> Result<(), TableError> {
+        let after = |stock: Option<i64>, milli: i128| {
+            let left = i128::from(stock.unwrap_or(0)).saturating_add(milli);
+            let left = left.clamp(i128::from(i64::MIN), i128::from(i64::MAX));
+            i64::try_from(left).expect("clamped to its bounds")
+        };
+        for moved in moves {
+            let key = moved.item.0.as_bytes();
+            let left = after(row(self.tables, Table::Stock, key)?, moved.milli);
+            self.put(Table::Stock, key, &left)?;
+            if let Some(lot) = moved.lot {
+                let key = lot_key(moved.item, lot);
+                match after(row(self.tables, Table::Lot, &key)?, moved.milli) {
+                    0 => self.tables.set(Table::Lot, &key, None)?,
+                    left => self.put(Table::Lot, &key, &left)?,
+                }
+            }
+        }
+        Ok(())
+    }
+}

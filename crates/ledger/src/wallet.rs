@@ -1,0 +1,205 @@
+//! A lane's side of escrow: the shares that one process may spend.
+//!
+//! A wallet is never stored. A process that starts has no shares, so neither an old disk nor a copied one can
+//! spend anything twice. Times are those of any monotonic clock; they decide how long a share is kept, never
+//! whether it is safe to spend.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::RightKind;
+use sale::{LaneId, Right, Scarce, Share, ShareId};
+
+use crate::{Grant, Holder, Seq, StoreView, TableError, Want};
+
+/// A lane asks ahead for as much of an offer as it used in this time, and keeps an idle share no longer.
+const OFFER_KEPT_MS: u64 = 30_000;
+/// How long any other share waits for the cashier to try again.
+const KEPT_MS: u64 = 5_000;
+/// The last units of an offer wait only for the command that asked for them.
+const LAST_KEPT_MS: u64 = 250;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Wallet {
+    last: ShareId,
+    /// Each with the time of its last use. An empty one stays until the store has surely heard of that.
+    shares: Vec<(Share, u64)>,
+    /// Requests whose answer may still come.
+    asked: BTreeSet<ShareId>,
+    /// Shares whose return is in the journal and not applied yet.
+    returned: BTreeSet<ShareId>,
+    /// When units of offers were drawn lately.
+    uses: BTreeMap<Scarce, Vec<(u64, i64)>>,
+}
+
+impl Wallet {
+    /// `started` is the entry with which this process began.
+    pub fn new(started: Seq) -> Wallet {
+        Wallet {
+            last: ShareId { started, number: 0 },
+            shares: Vec::new(),
+            asked: BTreeSet::new(),
+            returned: BTreeSet::new(),
+            uses: BTreeMap::new(),
+        }
+    }
+
+    /// What can be spent.
+    pub fn shares(&self) -> Vec<Share> {
+        self.shares
+            .iter()
+            .filter(|(share, _)| share.right.units > 0)
+            .map(|(share, _)| share.clone())
+            .collect()
+    }
+
+    /// Whether time alone changes nothing.
+    pub fn is_at_rest(&self) -> bool {
+        self.shares.is_empty() && self.asked.is_empty() && self.uses.is_empty()
+    }
+
+    fn recent_use(&self, what: &Scarce) -> i64 {
+        self.uses
+            .get(what)
+            .into_iter()
+            .flatten()
+            .map(|(_, units)| units)
+            .sum()
+    }
+
+    /// Begins a request, which [`Wallet::answered`] must end.
+    pub fn ask(&mut self, right: Right) -> Want {
+        self.last.number += 1;
+        self.asked.insert(self.last);
+        let ahead = match right.what.kind() {
+            RightKind::Offer => self.recent_use(&right.what) + right.units,
+            _ => 0,
+        };
+        Want {
+            share: Share {
+                id: self.last,
+                right,
+            },
+            ahead,
+        }
+    }
+
+    /// Ends a request, with or without an answer. Only the first answer counts.
+    pub fn answered(&mut self, want: &Want, grant: Option<&Grant>, now_ms: u64) {
+        let mut share = want.share.clone();
+        share.right.units = grant.map_or(
+            planted::instead("silence-grants", share.right.units, 0),
+            |grant| grant.units,
+        );
+        if self.asked.remove(&share.id) && share.right.units > 0 {
+            self.shares.push((share, now_ms));
+        }
+    }
+
+    /// Takes off what a sale drew.
+    pub fn spend(&mut self, drawn: &[Share], now_ms: u64) {
+        for Share { id, right } in drawn {
+            if let Some((share, used_ms)) =
+                self.shares.iter_mut().find(|(share, _)| share.id == *id)
+            {
+                share.right.units -= planted::instead("share-never-empty", 0, right.units);
+                *used_ms = now_ms;
+            }
+            if right.what.kind() == RightKind::Offer {
+                self.uses
+                    .entry(right.what.clone())
+                    .or_default()
+                    .push((now_ms, right.units));
+            }
+        }
+    }
+
+    /// Gives up idle shares and those that others need more. Answers what the store counts as this lane's and
+    /// this wallet will never spend, to be journalled as returned.
+    pub fn review(
+        &mut self,
+        store: &StoreView<'_>,
+        lane: LaneId,
+        now_ms: u64,
+    ) -> Result<Vec<ShareId>, TableError> {
+        let age = |ms: &u64| now_ms.saturating_sub(*ms);
+        self.uses.retain(|_, uses| {
+            uses.retain(|(at_ms, _)| age(at_ms) < OFFER_KEPT_MS);
+            !uses.is_empty()
+        });
+        let (mut counted, mut running_out) = (BTreeSet::new(), BTreeSet::new());
+        for record in store.escrows()? {
+            let own = Vec::from_iter(record.parts.keys().filter_map(|holder| match holder {
+                Holder::Share(of, id) if *of == lane => Some(*id),
+                _ => None,
+            }));
+            if !own.is_empty()
+                && record.what.kind() == RightKind::Offer
+                && store.free(&record)? < store.sharing_lanes()?
+            {
+                running_out.extend(own.iter().copied());
+            }
+            counted.extend(own);
+        }
+        self.shares.retain(|(share, used_ms)| {
+            age(used_ms)
+                < match share.right.what.kind() {
+                    _ if running_out.contains(&share.id) => LAST_KEPT_MS,
+                    RightKind::Offer if share.right.units > 0 => OFFER_KEPT_MS,
+                    _ => KEPT_MS,
+                }
+        });
+        self.returned.retain(|id| counted.contains(id));
+        let is_kept = |id: &ShareId| {
+            self.shares.iter().any(|(share, _)| share.id == *id)
+                && !planted::is("returned-share-spent")
+        };
+        Ok(counted
+            .into_iter()
+            .filter(|id| !is_kept(id) && !self.asked.contains(id) && !self.returned.contains(id))
+            .collect())
+    }
+
+    /// Notes that a return is durable.
+    pub fn set_returned(&mut self, ids: &[ShareId]) {
+        self.returned.extend(ids);
+    }
+
+    /// Forgets returns once the store has applied the whole journal: a share that is still there came back with a
+    /// late copy of its request.
+    pub fn forget_returned(&mut self) {
+        self.returned.clear();
+    }
+
+    /// Requests for offers of which this lane runs low and the store does not.
+    pub fn top_ups(&mut self, store: &StoreView<'_>) -> Result<Vec<Want>, TableError> {
+        let mut low = Vec::new();
+        for what in self.uses.keys().filter(|_| self.asked.is_empty()) {
+            let own = self
+                .shares
+                .iter()
+                .filter(|(share, _)| share.right.what == *what);
+            let left: i64 = own.map(|(share, _)| share.right.units).sum();
+            let fair = store.free(&store.escrow(what)?)? / (2 * store.sharing_lanes()?);
+            if 2 * left < self.recent_use(what).min(fair) {
+                low.push(Right {
+                    what: what.clone(),
+                    units: 0,
+                });
+            }
+        }
+        Ok(low.into_iter().map(|right| self.ask(right)).collect())
+    }
+
+    /// Gives up everything, when the lane closes.
+    pub fn empty(&mut self) -> Vec<ShareId> {
+        self.uses.clear();
+        let shares = self
+            .shares
+            .drain(..)
+            .filter(|(share, _)| share.right.units > 0);
+        shares
+            .map(|(share, _)| share.id)
+            .chain(std::mem::take(&mut self.asked))
+            .collect()
+    }
+}
