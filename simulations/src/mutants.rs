@@ -603,7 +603,7 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     mutant(
         "returned-share-spent",
-        "last-fifty",
+        "sold-out",
         60,
         12,
         "a lane returns a share and goes on spending it",

@@ -326,6 +326,20 @@ impl Run {
     /// What the scenario expects besides the promises.
     fn expected(&self) {
         self.overpaid();
+        let left = self.store.accounts.left();
+        for limit in crate::goods::LIMITS
+            .iter()
+            .filter(|limit| limit.in_store && self.scenario.expect.sells_out)
+        {
+            let offer = crate::accounts::Thing::Offer(limit.promotion, None);
+            if left.get(&offer).is_none_or(|left| *left > 0) {
+                self.timeline.violation(
+                    Check::Expected,
+                    "store",
+                    format!("{offer} is not sold out"),
+                );
+            }
+        }
         let sales = self.store.acknowledged().len() as u64;
         let sales_min = self.scenario.expect.sales_min;
         if sales < sales_min {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::decide::{Decision, decide_as};
 use crate::needs::settled;
 use crate::people::{self, Approver, Who};
-use crate::{Command, Context, Event, LocalTime, Pin, Refusal, Register, Undecided};
+use crate::{Cashier, Command, Context, Event, LocalTime, Pin, Refusal, Register, Undecided};
 
 /// A request for approval, as other lanes show it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -66,7 +66,10 @@ impl ApprovalOpen {
             cashier: cashier.employee.clone(),
             cashier_name: cashier.name.clone(),
             command: command.name().to_owned(),
-            about: about(register, command, ctx.reference.settings().language),
+            about: match command {
+                Command::AtRisk { command, .. } => risk_of(register, cashier, command, ctx),
+                _ => about(register, command, ctx.reference.settings().language),
+            },
             reason,
             needs: least_role(register, command, ctx)?,
             at: ctx.now,
@@ -175,6 +178,21 @@ fn least_role(register: &Register, command: &Command, ctx: &Context<'_>) -> Resu
     }
 }
 
+/// What a manager would risk: the words with which the command is refused without them.
+fn risk_of(register: &Register, cashier: &Cashier, command: &Command, ctx: &Context<'_>) -> String {
+    let language = ctx.reference.settings().language;
+    let who = Who {
+        cashier,
+        approver: None,
+    };
+    let refusal = decide_as(register, &who, command, ctx).err();
+    let why = refusal
+        .map(|refusal| refusal.said(language).0)
+        .unwrap_or_default();
+    let words = format!("{} {why}", about(register, command, language));
+    words.trim().trim_end_matches('.').to_owned()
+}
+
 /// What a command is about.
 fn about(register: &Register, command: &Command, language: Language) -> String {
     let line = |number: u32| register.cart.as_ref().and_then(|cart| cart.line(number));
@@ -195,11 +213,6 @@ fn about(register: &Register, command: &Command, language: Language) -> String {
         }
         Command::SetQuantity { line, quantity, .. } => format!("{} × {quantity}", item(*line)),
         Command::OverrideTax { line, tax, .. } => format!("{}: {tax}", item(*line)),
-        Command::AtRisk { command, .. } => {
-            format!("{} {}", command.name(), about(register, command, language))
-                .trim_end()
-                .to_owned()
-        }
         Command::VoidLine { line } => item(*line).to_owned(),
         Command::Discount {
             line,

@@ -121,11 +121,7 @@ pub fn run(scenario: &SaleScript, till: &mut dyn Till) -> Vec<String> {
     };
     match done {
         Ok(events) => {
-            // Only a real lane has rights to journal.
-            let told = events
-                .iter()
-                .filter(|event| !matches!(event, Event::RightsHeld { .. }));
-            let got: Vec<String> = told.map(show).collect();
+            let got = shown(&events);
             said(
                 &mut wrong,
                 "then",
@@ -163,6 +159,15 @@ pub fn run(scenario: &SaleScript, till: &mut dyn Till) -> Vec<String> {
     check_rows(&mut wrong, "report", &scenario.report, &got);
     check_rows(&mut wrong, "lane", &scenario.lane, &state(&register));
     wrong
+}
+
+/// The events as a script names them. Rights are left out: only a real lane journals them.
+fn shown(events: &[Event]) -> Vec<String> {
+    events
+        .iter()
+        .filter(|event| !matches!(event, Event::RightsHeld { .. }))
+        .map(show)
+        .collect()
 }
 
 fn commands(text: &str) -> impl Iterator<Item = &str> {

@@ -296,6 +296,13 @@ impl Accounts {
 
     /// The things of which more was given than they ever held, in whatever order.
     pub fn overdrawn(&self) -> Vec<Thing> {
+        let all = self.left().into_iter();
+        all.filter_map(|(thing, left)| (left < 0).then_some(thing))
+            .collect()
+    }
+
+    /// What is left of each thing that was ever touched.
+    pub fn left(&self) -> BTreeMap<Thing, i64> {
         let left = |account: &Account| -> i64 {
             account
                 .0
@@ -310,8 +317,7 @@ impl Accounts {
         self.lock()
             .accounts
             .iter()
-            .filter(|(thing, account)| thing.first() + left(account) < 0)
-            .map(|(thing, _)| thing.clone())
+            .map(|(thing, account)| (thing.clone(), thing.first() + left(account)))
             .collect()
     }
 

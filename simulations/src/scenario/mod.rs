@@ -50,6 +50,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("full-leader"),
     scenario!("swarm"),
     scenario!("last-fifty"),
+    scenario!("sold-out"),
     scenario!("leader-flaps"),
     scenario!("leader-killed"),
     scenario!("one-way-link"),
@@ -178,6 +179,9 @@ pub struct ExpectPart {
     /// The most that may be given beyond what gift cards, credit notes, receipts and the like held.
     #[serde(default)]
     pub overpaid_max: Cents,
+    /// Whether every offer with a limit for the store must have been given to the last piece.
+    #[serde(default)]
+    pub sells_out: bool,
 }
 
 fn held_max() -> Span {
@@ -315,6 +319,7 @@ impl Scenario {
     pub fn shorten(&mut self, sells_ms: u64) {
         self.sells_for = Span(self.sells_for.0.min(sells_ms * self.faster()));
         self.expect.sales_min = 0;
+        self.expect.sells_out = false;
         let mut customers = std::mem::take(&mut self.customers);
         customers.retain(|customer| self.first_ms(customer.get_ref().at).1 < sells_ms);
         self.customers = customers;
@@ -541,11 +546,15 @@ impl fmt::Display for ExpectPart {
             sales_min,
             sales_at_copies_min,
             overpaid_max,
+            sells_out,
         } = self;
         writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
         writeln!(f, "held_max = \"{held_max}\"\nsales_min = {sales_min}")?;
         writeln!(f, "sales_at_copies_min = {sales_at_copies_min}")?;
-        writeln!(f, "overpaid_max = \"{overpaid_max}\"")?;
+        writeln!(
+            f,
+            "overpaid_max = \"{overpaid_max}\"\nsells_out = {sells_out}"
+        )?;
         if let Some(failover_max) = failover_max {
             writeln!(f, "failover_max = \"{failover_max}\"")?;
         }

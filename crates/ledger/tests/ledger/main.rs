@@ -6,6 +6,7 @@ mod chain;
 mod cluster_version;
 mod customers;
 mod day;
+mod escrow;
 mod golden;
 mod goods;
 mod ingest;

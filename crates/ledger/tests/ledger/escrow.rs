@@ -1,0 +1,111 @@
+//! Shares, as the store grants them and writes them off.
+
+use catalog::RightKind;
+use ledger::{ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, Want};
+use sale::{Right, Scarce, Share, ShareId, Shortage};
+
+use crate::customers::fact;
+use crate::shop::{Journal, Shop, at, lane};
+
+fn id(number: u64) -> ShareId {
+    ShareId { started: 1, number }
+}
+
+fn claim(
+    shop: &mut Shop,
+    letter: char,
+    number: u64,
+    what: Scarce,
+    (units, ahead): (i64, i64),
+) -> Grant {
+    let share = Share {
+        id: id(number),
+        right: Right { what, units },
+    };
+    let claim = Proposal::Claim {
+        lane: lane(letter),
+        entries: Vec::new(),
+        wants: vec![Want { share, ahead }],
+    };
+    match shop.apply(&claim) {
+        Outcome::Granted { mut grants, .. } => grants.remove(0),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn offer() -> Scarce {
+    Scarce::Offer {
+        promotion: "tv".to_owned(),
+        day: None,
+        customer: None,
+        limit: 50,
+    }
+}
+
+#[test]
+fn shares_shrink_as_an_offer_does_and_asking_twice_grants_once() {
+    let mut shop = Shop::with_lanes("ab");
+    let asked = [
+        ('a', 1, 1),
+        ('a', 1, 1),
+        ('b', 1, 1),
+        ('b', 2, 1),
+        ('a', 2, 30),
+        ('a', 3, 1),
+    ];
+    let granted = asked
+        .map(|(lane, number, units)| claim(&mut shop, lane, number, offer(), (units, 100)).units);
+    assert_eq!(granted, [13, 13, 10, 7, 20, 0]);
+}
+
+#[test]
+fn shares_of_a_lane_that_stays_away_are_freed_by_a_manager_and_by_nothing_else() {
+    let mut shop = Shop::with_lanes("ab");
+    claim(&mut shop, 'b', 1, offer(), (50, 0));
+    // Only a share's own lane returns it.
+    let entries = vec![Journal::of('a').write(Fact::SharesReturned {
+        shares: vec![id(1)],
+    })];
+    shop.apply(&Proposal::Ingest { entries });
+    for _ in 0..2 {
+        shop.apply(&Proposal::Away {
+            lane: lane('b'),
+            next_seq: 1,
+        });
+    }
+    assert_eq!(shop.exceptions(), [(ExceptionKind::RightsStranded, None)]);
+    assert_eq!(
+        claim(&mut shop, 'a', 1, offer(), (1, 0)).shortage,
+        Some(Shortage::AtLane(2))
+    );
+
+    let settlement = Settlement {
+        by: "101".to_owned(),
+        at: at(),
+        decision: "written off".to_owned(),
+    };
+    shop.apply(&Proposal::Settle {
+        number: 1,
+        settlement,
+    });
+    assert_eq!(claim(&mut shop, 'a', 2, offer(), (1, 0)).units, 1);
+    let totals = shop.view().right_totals().unwrap()[&RightKind::Offer];
+    assert_eq!((totals.granted, totals.held, totals.reclaimed), (51, 1, 50));
+}
+
+#[test]
+fn points_that_are_held_stay_held_when_their_customer_is_merged() {
+    let (mut shop, mut journal) = (Shop::with_lanes("ab"), Journal::of('a'));
+    let mut happens = |shop: &mut Shop, text| {
+        let entries = vec![journal.write(fact(text, 'a', 1))];
+        shop.apply(&Proposal::Ingest { entries });
+    };
+    happens(&mut shop, "sell 700");
+    assert_eq!(
+        claim(&mut shop, 'a', 1, Scarce::Points("700".into()), (5, 0)).units,
+        5
+    );
+    happens(&mut shop, "700 is 701");
+    let grant = claim(&mut shop, 'b', 1, Scarce::Points("701".into()), (5, 0));
+    assert_eq!(grant.shortage, Some(Shortage::AtLane(1)));
+}
