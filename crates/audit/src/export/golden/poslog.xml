@@ -184,7 +184,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>53</SequenceNumber>
+  <SequenceNumber>55</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -286,7 +286,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>54</SequenceNumber>
+  <SequenceNumber>56</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -694,7 +694,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>66</SequenceNumber>
+  <SequenceNumber>68</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -711,7 +711,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>68</SequenceNumber>
+  <SequenceNumber>70</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -724,7 +724,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>69</SequenceNumber>
+  <SequenceNumber>71</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -741,7 +741,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>70</SequenceNumber>
+  <SequenceNumber>72</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -783,7 +783,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>74</SequenceNumber>
+  <SequenceNumber>76</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -801,7 +801,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>75</SequenceNumber>
+  <SequenceNumber>77</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -817,7 +817,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>76</SequenceNumber>
+  <SequenceNumber>78</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -833,7 +833,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>92</SequenceNumber>
+  <SequenceNumber>94</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -849,7 +849,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>93</SequenceNumber>
+  <SequenceNumber>95</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -865,7 +865,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>96</SequenceNumber>
+  <SequenceNumber>98</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -902,7 +902,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>97</SequenceNumber>
+  <SequenceNumber>99</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
