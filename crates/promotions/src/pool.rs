@@ -139,7 +139,7 @@ fn best_plan(
     let before = work.spent();
     if !offers.is_empty() {
         let (kinds, members) = kinds(state, &choices, &plan.alone);
-        let chosen = solver::choose(kinds, &offers, state.search, work);
+        let chosen = solver::choose(kinds, &offers, (state.search, 0), work);
         plan.proven = chosen.proven;
         plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
     }

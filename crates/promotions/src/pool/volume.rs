@@ -15,8 +15,9 @@ use crate::book::{CompiledBook, What};
 use crate::solver::{self, Kind, Part, Place, Reward, Search, SetOffer, Shape, Work};
 use crate::state::State;
 
-/// The most searches in one region.
+/// The most searches in a small region, and in a large one.
 const SEARCHES_MAX: u32 = 24;
+const LARGE_SEARCHES_MAX: u32 = 8;
 /// A region of up to this many cells is searched in full, and so is any region of a pool that took no more
 /// than `EASY_WORK_MAX`. Otherwise only the sets next to the discount are reconsidered, once.
 const REGION_CELLS_MAX: usize = 12;
@@ -199,7 +200,11 @@ impl Pool<'_> {
                 bound,
                 best,
                 work,
-                searches_left: if whole { SEARCHES_MAX } else { 1 },
+                searches_left: match whole {
+                    true if cells <= REGION_CELLS_MAX => SEARCHES_MAX,
+                    true => LARGE_SEARCHES_MAX,
+                    false => 1,
+                },
                 exact: whole,
             };
             if self.state.search == Search::Best {
@@ -457,9 +462,11 @@ impl<'v> Repair<'_, 'v> {
             });
             owners.push(volume.entrant);
         }
-        let chosen = solver::choose(kinds, &offers, Search::Best, self.work);
-        self.exact &= chosen.proven;
         plan.sets.retain(|set| !self.region[set.units[0].0]);
+        let bonuses = (owners.len() - self.pool.owners.len()) as i64 * bonus;
+        let known = self.best.value + bonuses - plan.value(state, asked);
+        let chosen = solver::choose(kinds, &offers, (Search::Best, known), self.work);
+        self.exact &= chosen.proven;
         plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
         plan
     }

@@ -73,11 +73,11 @@ const NONE: u32 = u32::MAX;
 const ROUNDS_MAX: u32 = 3;
 
 /// The sets that gain the most, and whether that is sure. Spends from `work`, and from
-/// `simple` what one offer after the other takes.
+/// `simple` what one offer after the other takes. It need not look for a gain of `beat` or less.
 pub(super) fn solve(
     (kinds, worth): (&[Kind], &Worth),
     offers: &[SetOffer],
-    component: &[usize],
+    (component, beat): (&[usize], i64),
     [work, simple]: [&mut Work; 2],
 ) -> (Vec<ChosenSet>, bool) {
     if work.left() == 0 {
@@ -90,7 +90,7 @@ pub(super) fn solve(
         if titles::are_all((kinds, &counts), &offers[*only], takers, &sets) {
             let mut little = work.at_most(ROUNDING_WORK_MAX);
             let units = (kinds, &counts[..], worth);
-            let found = unit_by_unit(units, offers, component, [&mut little, simple]);
+            let found = unit_by_unit(units, offers, (component, beat), [&mut little, simple]);
             work.spend(little.spent());
             return found;
         }
@@ -101,7 +101,7 @@ pub(super) fn solve(
         }
     }
     if component.len() >= MANY
-        && let Some(packed) = listed((kinds, worth), offers, component, work)
+        && let Some(packed) = listed((kinds, worth), offers, (component, beat), work)
     {
         if packed.proven {
             return (packed.sets, true);
@@ -110,14 +110,19 @@ pub(super) fn solve(
         let better = greedy.0 > packed.gain;
         return (if better { greedy.1 } else { packed.sets }, false);
     }
-    unit_by_unit((kinds, &counts, worth), offers, component, [work, simple])
+    unit_by_unit(
+        (kinds, &counts, worth),
+        offers,
+        (component, beat),
+        [work, simple],
+    )
 }
 
 /// Like `solve`, if there was no faster way.
 fn unit_by_unit(
     (kinds, counts, worth): (&[Kind], &[u32], &Worth),
     offers: &[SetOffer],
-    component: &[usize],
+    (component, beat): (&[usize], i64),
     [work, simple]: [&mut Work; 2],
 ) -> (Vec<ChosenSet>, bool) {
     let every: Vec<usize>;
@@ -140,6 +145,7 @@ fn unit_by_unit(
     // A known solution gives good prices, which guide the search. Often they prove at once that nothing gains
     // more.
     let (mut known, mut sets) = greedy((kinds, worth), offers, component, simple);
+    known = known.max(beat);
     if component.len() < MANY
         && let Some(found) = shared::best((kinds, counts, worth), offers, component, known, work)
     {
@@ -211,12 +217,12 @@ fn widened(
 fn listed(
     (kinds, worth): (&[Kind], &Worth),
     offers: &[SetOffer],
-    component: &[usize],
+    (component, beat): (&[usize], i64),
     work: &mut Work,
 ) -> Option<Packed> {
     let mut sets = list::sets((kinds, worth), offers, component, work)?;
     sets.add_cliques();
-    pack::choose(&sets, work)
+    pack::choose(&sets, beat, work)
 }
 
 /// The instances that are left once every place is left out that cannot lead to a gain over `wanted`;

@@ -334,10 +334,13 @@ pub(crate) enum Search {
 }
 
 /// Chooses the sets that gain the most. Kinds come dearest first.
+///
+/// A gain of `known` or less is of no use to the caller, which cuts much of a search off. If nothing gains more, the
+/// answer is any sets, and `proven` says that this is sure.
 pub(crate) fn choose(
     mut kinds: Vec<Kind>,
     offers: &[SetOffer],
-    search: Search,
+    (search, known): (Search, i64),
     work: &mut Work,
 ) -> Chosen {
     let mut chosen = Chosen {
@@ -353,7 +356,20 @@ pub(crate) fn choose(
     // The reserve gives every component at least a greedy solution.
     let mut simple = work.at_most(work.left() / SIMPLE_OF);
     let mut exact = work.at_most(work.left() - simple.left());
-    for component in components {
+    let last = components.len().saturating_sub(1);
+    for (place, component) in components.into_iter().enumerate() {
+        let gained = || {
+            chosen
+                .sets
+                .iter()
+                .map(|set| gain_of(set, kinds, offers))
+                .sum::<i64>()
+        };
+        let known = if place == last && known > 0 {
+            known - gained()
+        } else {
+            0
+        };
         let (sets, proven) = match component.iter().all(|at| is_equal(&offers[*at])) {
             _ if search == Search::Greedy => (
                 label_setting::greedy((kinds, &worth), offers, &component, work).1,
@@ -363,7 +379,7 @@ pub(crate) fn choose(
             false => label_setting::solve(
                 (kinds, &worth),
                 offers,
-                &component,
+                (&component, known),
                 [&mut exact, &mut simple],
             ),
         };

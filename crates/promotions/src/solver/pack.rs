@@ -42,25 +42,29 @@ pub(super) struct Packed {
 
 /// The sets that gain the most together; `None` where amounts are too large to be counted here, or there
 /// are too many kinds.
-pub(super) fn choose(sets: &Sets, work: &mut Work) -> Option<Packed> {
+/// It does not look for a gain of `beat` or less.
+pub(super) fn choose(sets: &Sets, beat: i64, work: &mut Work) -> Option<Packed> {
     let most = sets.gains.iter().max().copied().unwrap_or(0);
     let units: i64 = sets.counts.iter().map(|count| i64::from(*count)).sum();
-    if most.saturating_mul(units) > WORTH_MAX / FINE {
+    if most.saturating_mul(units).max(beat) > WORTH_MAX / FINE {
         return None;
     }
     let (numbers, used) = sets.numbers();
     match used {
-        0..=128 => Some(packed::<2>(sets, &numbers, work)),
-        129..=512 => Some(packed::<8>(sets, &numbers, work)),
-        513..=4_608 => Some(packed::<72>(sets, &numbers, work)),
+        0..=128 => Some(packed::<2>(sets, &numbers, beat, work)),
+        129..=512 => Some(packed::<8>(sets, &numbers, beat, work)),
+        513..=4_608 => Some(packed::<72>(sets, &numbers, beat, work)),
         _ => None,
     }
 }
 
 /// With so many words for the kinds that sets use: most often very few, which is quick.
-fn packed<const W: usize>(sets: &Sets, numbers: &[usize], work: &mut Work) -> Packed {
+fn packed<const W: usize>(sets: &Sets, numbers: &[usize], beat: i64, work: &mut Work) -> Packed {
     let mut search = Search::<W>::new(sets, numbers);
-    let (gain, chosen) = search.run(STEPS_MAX.min(work.left().saturating_mul(STEPS_A_WORK)));
+    let (gain, chosen) = search.run(
+        beat.max(0) * FINE,
+        STEPS_MAX.min(work.left().saturating_mul(STEPS_A_WORK)),
+    );
     work.spend(search.steps / STEPS_A_WORK);
     Packed {
         gain: gain / FINE,
@@ -244,18 +248,18 @@ impl<const W: usize> Search<W> {
     }
 
     /// The sets of the best choice within so many steps, and what it gains.
-    fn run(&mut self, steps_max: u64) -> (i64, Vec<usize>) {
+    fn run(&mut self, beat: i64, steps_max: u64) -> (i64, Vec<usize>) {
         let (mut gain, columns) = self.greedy();
         let mut chosen = self.sets_of(&columns);
         self.kinds.extend(0..self.left.len());
         self.open.extend(0..self.columns.len());
         let all = self.since(0, 0);
         for (rounds, steps) in TURNS {
-            self.better_prices(gain + FINE, rounds);
+            self.better_prices(gain.max(beat) + FINE, rounds);
             self.settle();
             self.steps_max = steps_max.min(self.steps + steps);
             self.cut = false;
-            if let Some(better) = self.best(all, gain + FINE) {
+            if let Some(better) = self.best(all, gain.max(beat) + FINE) {
                 gain = better;
                 let columns = std::mem::take(&mut self.chosen);
                 chosen = self.sets_of(&columns);
@@ -681,7 +685,7 @@ mod tests {
             }
             let best = tried(&sets, 0, &mut sets.counts.clone());
             sets.add_cliques();
-            let packed = choose(&sets, &mut Work::new(u64::MAX)).unwrap();
+            let packed = choose(&sets, 0, &mut Work::new(u64::MAX)).unwrap();
             assert_eq!((packed.gain, packed.proven), (best, true), "seed {seed}");
             let gains = packed.sets.iter().map(|chosen| {
                 let same = |set: &usize| sets.chosen(*set) == *chosen;
