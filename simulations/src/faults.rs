@@ -20,7 +20,7 @@ use providers::PeerId;
 use sale::Command as SaleCommand;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::checks::{ChangeAnswer, Check, PriceProposal};
+use crate::checks::{ChangeAnswer, Check, PriceProposal, working};
 use crate::goods;
 use crate::random::Dice;
 use crate::scenario::{FaultPart, Link, Range, What, Who};
@@ -429,7 +429,7 @@ impl Driver {
             .read(|tables| StoreView::new(tables).entries())
             .unwrap_or(0);
         sleep_until(end).await;
-        if self.store.office.acknowledged() < applied {
+        if self.store.office.acknowledged(self.store.id) < applied {
             timeline.violation(Check::GoesOn, "hq", "its backlog did not shrink");
         }
     }
@@ -533,7 +533,13 @@ impl Driver {
         };
         let drawn = self.strikes(&[&slot], Vec::new());
         let asked_us = self.now_us();
-        let proposed = process.propose(command).await;
+        let (began, proposed) = (Instant::now(), process.propose(command).await);
+        if proposed.is_err() && working(&self.store, began.elapsed()).contains_key(&slot.number()) {
+            let what = "most lanes work, and a manager's change failed";
+            self.store
+                .timeline
+                .violation(Check::GoesOn, &slot.name, what);
+        }
         let answer = match &proposed {
             Ok(Outcome::Changed { version }) => Some(ChangeAnswer {
                 at_us: self.now_us(),

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    Customer, CustomerDetail, CustomerId, CutOffPolicy, CutOffRule, Department, Employee,
-    EmployeeId, Item, ItemCode, ItemId, Permission, PointsWorth, PriceConflictRule, Record,
+    ConflictRule, Customer, CustomerDetail, CustomerId, CutOffPolicy, CutOffRule, Department,
+    Employee, EmployeeId, Item, ItemCode, ItemId, Permission, PointsWorth, Record, RecordKind,
     RightKind, Role, Selling, Settings, TaxCategory,
 };
 use money::{Currency, Money, Rate, Unit};
@@ -258,12 +258,13 @@ fn settings(scenario: &Scenario) -> Settings {
         ),
     };
     Settings {
-        cut_off: CutOffPolicy {
+        cut_off: Box::new(CutOffPolicy {
             rules,
             risk_max_minor: Some(RISK_MAX_MINOR),
-        },
+            coupons_need_head_office: false,
+        }),
         // The check of prices expects the order of the log.
-        price_conflicts: PriceConflictRule::HeadOffice,
+        conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
         permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,
         account_limit_minor: scenario.every_tender.then_some(OWED_MAX_MINOR),

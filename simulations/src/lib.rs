@@ -19,6 +19,7 @@
 mod accounts;
 pub mod baskets;
 mod cashier;
+mod chain;
 mod checks;
 mod clock;
 mod customers;

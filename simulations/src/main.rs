@@ -430,6 +430,10 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         sum.failures,
         swept.real_seconds
     );
+    println!(
+        "while most lanes worked, a commit took at most {} ms",
+        sum.stalled_ms_max
+    );
     for mark in &swept.unreached {
         println!("never reached: {mark}");
     }

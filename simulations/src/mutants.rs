@@ -650,6 +650,30 @@ pub const MUTANTS: &[Mutant] = &[
         12,
         "a leader that cannot write goes on leading",
     ),
+    in_a_store_of(
+        3,
+        mutant(
+            "dead-leader-awaited",
+            "frozen-leader",
+            60,
+            12,
+            "a lane waits for the answer of a leader that has been replaced",
+        ),
+    ),
+    mutant(
+        "balance-taken-twice",
+        "two-stores",
+        60,
+        6,
+        "a store adds all that another one ever gave it, each time",
+    ),
+    mutant(
+        "balance-given-and-kept",
+        "two-stores",
+        30,
+        3,
+        "a store keeps a balance that it has handed over",
+    ),
     // The register.
     mutant(
         "void-not-journalled",

@@ -7,6 +7,7 @@
 //!
 //! Invariant: what head office has acknowledged its books hold, through all its processes.
 
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -129,8 +130,8 @@ struct Inner {
     wan: Wan,
     /// How many faults keep the WAN down now.
     down: u32,
-    /// The cursor that was last answered.
-    acknowledged: u64,
+    /// The cursor that was last answered to each store.
+    acknowledged: BTreeMap<StoreId, u64>,
     /// The number of the last publication.
     published: u64,
     /// How much later than at once it answers, in milliseconds.
@@ -148,7 +149,7 @@ impl Office {
             dice,
             wan,
             down: 0,
-            acknowledged: 0,
+            acknowledged: BTreeMap::new(),
             published: 0,
             late_ms: None,
             runs: 1,
@@ -191,21 +192,26 @@ impl Office {
         let (run, acknowledged) = {
             let mut inner = self.lock();
             inner.runs += 1;
-            (inner.runs, inner.acknowledged)
+            (inner.runs, inner.acknowledged.clone())
         };
         *self.process() = Some(Process::start(&self.device, run)?);
         let stores = self.books(async |store| store.stores().await);
         let stores = stores.map_err(|error| error.to_string())?;
-        let cursor = stores.first().map_or(0, |store| store.cursor);
         let listed = self.books(async |store| store.publications().await);
         let listed = listed.map_err(|error| error.to_string())?.publications;
         self.lock().published = listed.last().map_or(0, |last| last.number);
-        match cursor >= acknowledged {
-            true => Ok(()),
-            false => Err(format!(
-                "it had acknowledged {acknowledged} entries, and its books hold {cursor}"
-            )),
+        for (id, acknowledged) in acknowledged {
+            let cursor = stores
+                .iter()
+                .find(|store| store.store == id)
+                .map_or(0, |store| store.cursor);
+            if cursor < acknowledged {
+                return Err(format!(
+                    "it had acknowledged {acknowledged} entries, and its books hold {cursor}"
+                ));
+            }
         }
+        Ok(())
     }
 
     /// Head office's wall clock.
@@ -232,8 +238,8 @@ impl Office {
     }
 
     /// Up to where the books hold the store's entries.
-    pub fn acknowledged(&self) -> u64 {
-        self.lock().acknowledged
+    pub fn acknowledged(&self, store: StoreId) -> u64 {
+        self.lock().acknowledged.get(&store).copied().unwrap_or(0)
     }
 
     /// Asks the books of a head office that runs and is not about to die.
@@ -256,11 +262,11 @@ impl Office {
     }
 
     fn take(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        let heard_ms = self.clock.wall_ms();
+        let (heard_ms, id) = (self.clock.wall_ms(), batch.store);
         let taken = self.try_books(async |store| store.take(batch, heard_ms).await);
         let taken = taken.ok_or_else(not_there)?;
         let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        self.lock().acknowledged = ack.cursor;
+        self.lock().acknowledged.insert(id, ack.cursor);
         Ok(ack)
     }
 }

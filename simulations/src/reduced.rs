@@ -324,7 +324,7 @@ impl ReducedStore {
         } else {
             self.store.as_ref()
         });
-        let shares = self.tills[lane].wallet.shares();
+        let shares = self.tills[lane].wallet.shares(self.tills[lane].now_ms);
         let context = Context {
             reference: &view,
             book: &self.book,
@@ -372,9 +372,9 @@ impl ReducedStore {
                 Err(Undecided::Refused(_)) => return,
                 Err(Undecided::Needs(needs)) => needs,
             };
-            let wallet = &mut self.till(lane).wallet;
+            let Till { wallet, now_ms, .. } = self.till(lane);
             let wants = Vec::from_iter(needs.iter().filter_map(|need| match need {
-                Need::Right(right) => Some(wallet.ask(right.clone())),
+                Need::Right(right) => Some(wallet.ask(right.clone(), *now_ms)),
                 _ => None,
             }));
             if !wants.is_empty() {
@@ -475,7 +475,7 @@ impl ReducedStore {
             .review(&view, id(lane), till.now_ms)
             .expect(IN_MEMORY);
         till.wallet.set_returned(&shares);
-        let wants = till.wallet.top_ups(&view).expect(IN_MEMORY);
+        let wants = till.wallet.top_ups(&view, till.now_ms).expect(IN_MEMORY);
         self.requests.extend((!wants.is_empty()).then_some(Request {
             lane,
             wants,

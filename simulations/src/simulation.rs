@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::accounts::Overpaid;
 use crate::baskets;
 use crate::cashier::SimCashier;
+use crate::chain::TwoStores;
 use crate::checks::{Check, Discrepancies, Monitor, check, off_plan, unsettled};
 use crate::executor::Executor;
 use crate::faults::Driver;
@@ -63,6 +64,8 @@ pub struct RunReport {
     pub commands: u64,
     /// The longest that a cashier's command was held, in virtual milliseconds.
     pub held_ms_max: u64,
+    /// The longest that an entry waited for its commit while most lanes worked, in virtual milliseconds.
+    pub stalled_ms_max: u64,
     /// From the end of the faults until nothing waited any more; `None` if that did not come.
     pub settled_after_ms: Option<u64>,
     pub kills: u64,
@@ -168,6 +171,7 @@ impl Run {
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
         match created {
+            Ok(Ok(())) if self.scenario.second_store => self.sell_in_chain().await,
             Ok(Ok(())) => {
                 self.sell().await;
                 settled_after_ms = self.settle().await;
@@ -229,22 +233,7 @@ impl Run {
         for slot in self.store.slots() {
             seat(&mut cashiers, slot);
         }
-        let mut faults = Vec::new();
-        for (number, part) in self.scenario.faults.iter().enumerate() {
-            let driver = Driver {
-                store: self.store.clone(),
-                number,
-                first_ms: self.scenario.first_ms(part.at),
-                lasts_ms: self.scenario.range_ms(part.lasts),
-                again_ms: part.again.map(|again| self.scenario.range_ms(again)),
-                part: part.clone(),
-                dice: self.dice.fork(&format!("fault {number}")),
-                until,
-                joined: joined.clone(),
-            };
-            faults.push(providers::spawn(driver.run()));
-        }
-        drop(joined);
+        let mut faults = self.faults(until, joined);
         faults.push(providers::spawn(script::play(
             self.store.clone(),
             self.dice.fork("script"),
@@ -262,6 +251,60 @@ impl Run {
         if timeout(finish_max, join_all(cashiers)).await.is_err() {
             let what = format!("a cashier could not finish a sale within {finish_max:?}");
             self.timeline.violation(Check::NeverHeldUp, "store", what);
+        }
+    }
+
+    /// Starts the scenario's faults.
+    fn faults(
+        &self,
+        until: Instant,
+        joined: mpsc::UnboundedSender<Arc<Slot>>,
+    ) -> Vec<JoinHandle<()>> {
+        let mut faults = Vec::new();
+        for (number, part) in self.scenario.faults.iter().enumerate() {
+            let driver = Driver {
+                store: self.store.clone(),
+                number,
+                first_ms: self.scenario.first_ms(part.at),
+                lasts_ms: self.scenario.range_ms(part.lasts),
+                again_ms: part.again.map(|again| self.scenario.range_ms(again)),
+                part: part.clone(),
+                dice: self.dice.fork(&format!("fault {number}")),
+                until,
+                joined: joined.clone(),
+            };
+            faults.push(providers::spawn(driver.run()));
+        }
+        faults
+    }
+
+    /// The same as [`Run::sell`] with the customers of [`TwoStores`]. Faults strike the first store and head office.
+    async fn sell_in_chain(&self) {
+        let selling = Duration::from_millis(self.scenario.virtual_ms(self.scenario.sells_for));
+        let limit =
+            CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
+        let run = async {
+            let chain = TwoStores::open(self.store.clone()).await?;
+            self.timeline.opened(self.store.slots().len());
+            let until = Instant::now() + selling;
+            let faults = self.faults(until, mpsc::unbounded_channel().0);
+            chain.sell(&self.dice, until).await;
+            join_all(faults).await;
+            self.timeline.calm();
+            chain.finish().await;
+            chain.close().await;
+            anyhow::Ok(())
+        };
+        match timeout(limit, run).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => self
+                .timeline
+                .violation(Check::Starts, "chain", format!("{error:#}")),
+            Err(_) => self.timeline.violation(
+                Check::ComesToRest,
+                "chain",
+                format!("it had not ended after {limit:?}"),
+            ),
         }
     }
 
@@ -372,9 +415,11 @@ impl Run {
         let Counts {
             commands,
             held_ms_max,
+            stalled_ms_max,
             kills,
             stopped,
             sales_at_copies,
+            sales_in_chain,
             failovers_ms,
             ..
         } = self.store.counts();
@@ -387,9 +432,10 @@ impl Run {
             violations,
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
-            sales: self.store.acknowledged().len() as u64,
+            sales: self.store.acknowledged().len() as u64 + sales_in_chain,
             commands,
             held_ms_max,
+            stalled_ms_max,
             settled_after_ms,
             kills,
             stopped,

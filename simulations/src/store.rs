@@ -73,6 +73,10 @@ pub struct Counts {
     pub commands: u64,
     /// The longest that a command was held, in virtual milliseconds.
     pub held_ms_max: u64,
+    /// The longest that an entry waited for its commit while most lanes worked, in virtual milliseconds.
+    pub stalled_ms_max: u64,
+    /// Sales of which the first store does not keep the books.
+    pub sales_in_chain: u64,
     pub kills: u64,
     /// Commands that a lane did not take because its disk was bad.
     pub stopped: u64,
@@ -119,6 +123,8 @@ pub struct Store {
     pub fabric: Arc<Fabric>,
     pub office: Arc<Office>,
     pub id: StoreId,
+    /// The number in the name of its first lane.
+    first_lane: usize,
     board: Arc<Announcements>,
     executor: Executor,
     dice: Dice,
@@ -163,14 +169,37 @@ impl Store {
         executor: Executor,
         timeline: Arc<Timeline>,
     ) -> anyhow::Result<Arc<Store>> {
-        let fabric = Fabric::new(dice.fork("network"), scenario.network.delay_ms);
-        let board = Announcements::new(fabric.clone(), dice.fork("discovery"));
         let office_clock = SimClock::new(timeline.begun(), 0, 0, Duration::ZERO);
         let office = Office::open(office_clock, (&scenario.wan).into(), dice.fork("wan"));
         let office = office.map_err(|reason| anyhow!("head office did not open: {reason}"))?;
+        Ok(Store::of(office, scenario, dice, (executor, timeline), 1))
+    }
+
+    /// Another store of the same head office, with nothing in it yet. Its lanes are called `lane-101` and up.
+    pub fn second(&self) -> Arc<Store> {
+        let world = (self.executor.clone(), self.timeline.clone());
+        Store::of(
+            self.office.clone(),
+            &self.scenario,
+            self.dice.fork("second store"),
+            world,
+            101,
+        )
+    }
+
+    fn of(
+        office: Arc<Office>,
+        scenario: &Scenario,
+        dice: Dice,
+        (executor, timeline): (Executor, Arc<Timeline>),
+        first_lane: usize,
+    ) -> Arc<Store> {
+        let fabric = Fabric::new(dice.fork("network"), scenario.network.delay_ms);
+        let board = Announcements::new(fabric.clone(), dice.fork("discovery"));
         let mut id = [0; 16];
         providers::Random::fill(&SimRandom::new(dice.fork("store id")), &mut id);
-        Ok(Arc::new(Store {
+        Arc::new(Store {
+            first_lane,
             timeline,
             fabric,
             office,
@@ -191,7 +220,7 @@ impl Store {
             terminals: Arc::default(),
             peripherals: Mutex::default(),
             rescue: Default::default(),
-        }))
+        })
     }
 
     fn slots_lock(&self) -> MutexGuard<'_, Vec<Arc<Slot>>> {
@@ -379,7 +408,7 @@ impl Store {
     fn new_slot_on(&self, machine: Option<&Slot>) -> Arc<Slot> {
         let gone = self.gone_lock().len();
         let mut slots = self.slots_lock();
-        let name = format!("lane-{}", slots.len() + gone + 1);
+        let name = format!("lane-{}", slots.len() + gone + self.first_lane);
         let clock = machine.map(|machine| machine.clock.clone());
         let clock = clock.unwrap_or_else(|| Arc::new(self.new_clock(&name)));
         let device = machine.map(|machine| machine.device.clone());

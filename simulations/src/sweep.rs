@@ -56,6 +56,7 @@ pub struct SweepRow {
     pub commands: u64,
     pub kills: u64,
     pub held_ms_max: u64,
+    pub stalled_ms_max: u64,
     pub settled_ms_max: u64,
     pub lost: u64,
     pub double: u64,
@@ -82,6 +83,7 @@ impl SweepRow {
         self.commands += report.commands;
         self.kills += report.kills;
         self.held_ms_max = self.held_ms_max.max(report.held_ms_max);
+        self.stalled_ms_max = self.stalled_ms_max.max(report.stalled_ms_max);
         let settled_ms = report.settled_after_ms.unwrap_or(0);
         self.settled_ms_max = self.settled_ms_max.max(settled_ms);
         self.lost += report.lost;

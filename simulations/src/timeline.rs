@@ -240,6 +240,23 @@ impl Timeline {
             .any(|strike| strike.what != "new-prices" && strike.to_ms.is_none_or(|to| to >= since))
     }
 
+    /// The faults that last, or did until less than so long ago.
+    pub fn strikes_within(&self, last: std::time::Duration) -> Vec<Strike> {
+        let since = self.elapsed_ms().saturating_sub(last.as_millis() as u64);
+        let strikes = &self.lock().marks.strikes;
+        strikes
+            .iter()
+            .filter(|strike| strike.to_ms.is_none_or(|to| to >= since))
+            .cloned()
+            .collect()
+    }
+
+    /// Whether cashiers sell and faults happen.
+    pub fn is_open(&self) -> bool {
+        let marks = &self.lock().marks;
+        marks.lanes_at_opening > 0 && marks.calm_ms.is_none()
+    }
+
     /// Notes which receipts a lane holds by now.
     pub fn holds(&self, lane: &str, held: &JournalEnds) {
         let at_ms = self.elapsed_ms();

@@ -111,7 +111,7 @@ fn changes_on_both_sides_of_a_split_are_settled_in_the_open() {
             )
             .await;
         store.lan.heal();
-        one.is_told("head office's price of 12.00 was still on its way when 101 set 8.00 here")
+        one.is_told("head office sent a price of 12.00, and 101 had set 8.00 here")
             .await;
         store.assert_sound().await;
         let told = one.to_look_at().await;

@@ -94,6 +94,44 @@ fn a_half_paid_sale_goes_on_at_another_lane_and_no_card_is_charged_twice() {
 }
 
 #[test]
+fn a_card_payment_that_two_lanes_made_a_receipt_of_counts_once() {
+    const SLOW: &[Behaviour] = &[Behaviour::Delay(Duration::from_secs(3))];
+    runtime().block_on(async {
+        let Some(mut store) = Store::with_kettles().await else {
+            return;
+        };
+        let terminal = with_terminal(&mut store, 0, SLOW).await;
+        with_terminal(&mut store, 1, &[]).await;
+        let (old, taker) = (&store.lanes[0], &store.lanes[1]);
+        old.does("scan kettle x 2 / with card").await;
+        store.settle().await;
+        store.cut(0);
+        old.wait_register("the card has paid", |register| register.cart.is_none())
+            .await;
+        store.wait_apart(0).await;
+        taker.does("take over 1").await;
+        taker
+            .wait_register("it has paid here, too", |register| register.cart.is_none())
+            .await;
+        store.lan.heal();
+        let told = taker.is_told("has voided it").await;
+        assert!(
+            told.contains("19.20 is on both") && !told.contains("Credit note"),
+            "{told}"
+        );
+        store.assert_sound().await;
+        let totals = taker.json("/v1/totals").await;
+        let rows = totals.as_array().expect("a list");
+        let by_card: i64 = rows
+            .iter()
+            .filter_map(|row| row["total"]["tenders"]["card"].as_i64())
+            .sum();
+        assert_eq!(by_card, 1920, "{totals}");
+        assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
+    });
+}
+
+#[test]
 fn a_lane_that_stays_away_is_reported_and_one_that_returns_gives_the_sale_up() {
     runtime().block_on(async {
         let Some(mut store) = Store::with_kettles().await else {
@@ -129,7 +167,14 @@ fn a_lane_that_stays_away_is_reported_and_one_that_returns_gives_the_sale_up() {
         alone.sells("risk take over 1 / cash").await;
         old.sells("cash").await;
         store.lan.heal();
-        old.is_told("Two lanes finished the same sale").await;
+        let told = old.is_told("has voided it").await;
+        for words in [
+            "Two lanes finished the same sale",
+            "9.60 is on both",
+            "has 9.60 that is the customer's",
+        ] {
+            assert!(told.contains(words), "{told}");
+        }
 
         // A lane that is cut off finishes a sale that the others take over and void.
         alone.does("scan kettle x 2 / cash 9.60").await;

@@ -239,6 +239,48 @@ fn a_card_taken_without_the_acquirer_is_charged_once_though_its_lane_is_dead() {
     });
 }
 
+#[test]
+fn all_lanes_together_take_no_more_without_the_acquirer_than_the_store_allows() {
+    let terminals = [simulator(Vec::new()), simulator(Vec::new())];
+    runtime().block_on(async {
+        let mut store = Store::start(2, false).await;
+        // Without risks, a grant that comes late cannot let the second card through.
+        let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[cut_off.rules]\noffline-cards = 'refuse'\n";
+        let report = store.lanes[0].client.import(Some("settings"), settings.into(), &mut |_| ()).await;
+        assert_eq!(report.expect("settings")["problem_count"], 0);
+        for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
+            terminal.set_unreachable(true);
+            start_again(lane, &terminal.address().to_string()).await;
+        }
+        store.wait_together().await;
+        store.lanes[1].wait_applied(&store.lanes[0]).await;
+        // Whether the lane takes a card for 6.00, within a few tries.
+        let takes = async |lane: &Lane| {
+            if register(lane).await.cart.is_none() {
+                scan_for_a_card(lane).await;
+                scan_for_a_card(lane).await;
+            }
+            for _ in 0..5 {
+                let (with, amount) = (PayWith::Card { tip: None }, Some("6.00".to_owned()));
+                lane.done(Command::Tender { with, amount }).await;
+                let started = Instant::now();
+                while register(lane).await.cards.open.is_some() {
+                    assert!(started.elapsed() < LIMIT, "the terminal answers");
+                    tokio::time::sleep(LOOK_EVERY).await;
+                }
+                if !register(lane).await.cart.expect("a sale").tenders.is_empty() {
+                    return true;
+                }
+            }
+            false
+        };
+        assert!(takes(&store.lanes[0]).await);
+        assert!(!takes(&store.lanes[1]).await, "an open sale holds the first 6.00");
+        store.lanes[0].done(Command::TenderCash { amount: None }).await;
+        assert!(!takes(&store.lanes[1]).await, "and then a receipt");
+    });
+}
+
 /// A child that does not outlive its test.
 struct Killed(Child);
 

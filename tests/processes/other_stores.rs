@@ -262,3 +262,45 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
             .expect("the points are here");
     });
 }
+
+#[test]
+fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
+    runtime().block_on(async {
+        let mut store = Store::start(1, true).await;
+        let other = store.branch().await;
+        let lane = &other.lanes[0];
+        lane.sign_in().await;
+        let import = async |kind, text: &str| {
+            let report = lane
+                .client
+                .import(Some(kind), text.into(), &mut |_| ())
+                .await;
+            assert_eq!(report.expect("a report")["problem_count"], 0);
+        };
+        import(
+            "items",
+            "item_id,description,department,price,tax\nkettle,Kettle,Household,10.00,none\n",
+        )
+        .await;
+        wait_shipped(&store.lanes[0]).await;
+        store.hq.as_mut().expect("head office").0.kill();
+        does(lane, "scan kettle x 3 / coupon LANTERN:7 / cash")
+            .await
+            .expect("it is accepted");
+        lane.wait_shared().await;
+        let rights = lane.client.json("/v1/rights").await.expect("rights");
+        assert!(
+            rights["kinds"]["coupon"]["risked_minor"].as_i64() > Some(0),
+            "{rights}"
+        );
+
+        import("settings", "[cut_off]\ncoupons_need_head_office = true\n").await;
+        let refusal = does(lane, "scan kettle x 3 / coupon LANTERN:8 / cash")
+            .await
+            .unwrap_err();
+        assert!(
+            matches!(refusal, Refusal::CouponUnconfirmed { .. }),
+            "{refusal:?}"
+        );
+    });
+}

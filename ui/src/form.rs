@@ -113,10 +113,7 @@ pub enum Purpose {
         about: String,
     },
     /// A manager decides on an exception.
-    Settle {
-        number: u64,
-        about: String,
-    },
+    Settle(api::OpenException),
     CloseWindow,
     /// The language, and whether a shop begins here.
     Welcome {
@@ -297,6 +294,16 @@ const DECISIONS: &[&str] = &[
     "decided-put-right",
     "decided-written-off",
 ];
+
+fn settled(open: &api::OpenException, decision: String, language: Language) -> FormResult {
+    FormResult::Query(Query::Settle {
+        number: open.number,
+        takes_published: open.holds_back && decision == say(language, "decided-theirs"),
+        decision,
+    })
+}
+
+const VERSIONS: &[&str] = &["decided-ours", "decided-theirs"];
 const ERASE_REASONS: &[&str] = &["why-customer-asks", "why-mistake", "why-other"];
 
 const PRICED_TENDERS: &[(&str, &str)] = &[
@@ -535,7 +542,8 @@ impl Purpose {
                 reason.into_iter().chain(approver()).collect()
             }
             Purpose::Vouch { .. } => approver(),
-            Purpose::Settle { .. } => vec![f.one_of("ask-decision", DECISIONS)],
+            Purpose::Settle(open) if open.holds_back => vec![f.one_of("ask-decision", VERSIONS)],
+            Purpose::Settle(_) => vec![f.one_of("ask-decision", DECISIONS)],
             Purpose::CloseWindow | Purpose::Sure { .. } => vec![f.one_of("ask-sure", &["yes"])],
             Purpose::Welcome { can_join } => {
                 let begin = can_join.then(|| f.named("first-what", BEGINNINGS));
@@ -586,10 +594,7 @@ impl Purpose {
                     pin: Pin(text(values, 1)),
                 }));
             }
-            &Purpose::Settle { number, .. } => {
-                let decision = text(values, 0);
-                return Some(FormResult::Query(Query::Settle { number, decision }));
-            }
+            Purpose::Settle(open) => return Some(settled(open, text(values, 0), language)),
             Purpose::CloseWindow => return Some(FormResult::Close),
             Purpose::Welcome { .. } => {
                 return Some(FormResult::Next(match text(values, 1).as_str() {

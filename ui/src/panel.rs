@@ -138,10 +138,7 @@ pub enum Pick {
         id: String,
         about: String,
     },
-    Settle {
-        number: u64,
-        about: String,
-    },
+    Settle(api::OpenException),
     Do(Action),
     /// The next step of an import.
     Goods(Box<api::Query>),

@@ -160,6 +160,8 @@ ask-decision = Was wurde getan?
 ask-at-risk = Risiko übernehmen
 decided-in-order = Geprüft, in Ordnung
 decided-put-right = Berichtigt
+decided-ours = Stand der Filiale behalten
+decided-theirs = Stand der Zentrale übernehmen
 decided-written-off = Abgeschrieben
 yes = Ja
 

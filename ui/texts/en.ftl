@@ -160,6 +160,8 @@ ask-decision = What was done about it?
 ask-at-risk = Take the risk
 decided-in-order = Checked, in order
 decided-put-right = Put right
+decided-ours = Keep the store's
+decided-theirs = Take head office's
 decided-written-off = Written off
 yes = Yes
 

@@ -160,6 +160,8 @@ ask-decision = ¿Qué se hizo?
 ask-at-risk = Asumir el riesgo
 decided-in-order = Revisado, en orden
 decided-put-right = Corregido
+decided-ours = Mantener la de la tienda
+decided-theirs = Aceptar la de la central
 decided-written-off = Dado por perdido
 yes = Sí
 

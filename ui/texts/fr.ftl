@@ -160,6 +160,8 @@ ask-decision = Qu'a-t-on fait ?
 ask-at-risk = Prendre le risque
 decided-in-order = Vérifié, en ordre
 decided-put-right = Corrigé
+decided-ours = Garder celle du magasin
+decided-theirs = Prendre celle du siège
 decided-written-off = Passé en perte
 yes = Oui
 

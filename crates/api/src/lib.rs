@@ -12,7 +12,7 @@ pub use address::{API_FILE, ApiAddress, TOKEN_FILE};
 pub use lane::{Answer, CommandRequest, Done, LanePort, Problem, Ticket, Update};
 pub use query::{
     CustomerFound, CustomerKnown, FirstGoods, FirstRun, GoodsImport, ItemFound, LineLeft, OpenAt,
-    Paper, PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft,
+    OpenException, Paper, PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft,
     price_with_unit,
 };
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};

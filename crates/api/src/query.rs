@@ -59,6 +59,8 @@ pub enum Query {
     Settle {
         number: u64,
         decision: String,
+        /// Whether what it has held back from head office takes effect.
+        takes_published: bool,
     },
     /// Has a receipt printed, or a paper that goes with it.
     Print {
@@ -241,8 +243,7 @@ pub enum QueryReply {
     Why(Vec<PromotionVerdict>),
     /// A report as it stands on paper.
     Report(String),
-    /// The open ones, each with its number.
-    Exceptions(Vec<(u64, String)>),
+    Exceptions(Vec<OpenException>),
     Settled,
     Printing,
     /// The address that a receipt is queued for.
@@ -289,6 +290,15 @@ pub struct ItemFound {
     pub department: String,
     /// Formatted with its unit: `1.99` or `1.99 /kg`.
     pub price: String,
+}
+
+/// An exception that nobody has settled.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OpenException {
+    pub number: u64,
+    pub about: String,
+    /// Whether a change from head office waits for the decision.
+    pub holds_back: bool,
 }
 
 /// A customer as a search finds them.

@@ -32,6 +32,8 @@ pub enum RightKind {
     Serial,
     /// Stock of an item that a customer has ordered.
     Stock,
+    /// What cards may pay while the acquirer cannot be reached. No manager can be asked for it.
+    OfflineCards,
     /// A suspended sale that is partly paid, or another lane's open sale.
     Sale,
 }
@@ -51,12 +53,16 @@ pub enum CutOffRule {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CutOffPolicy {
-    /// By default offers are refused; customer limits, vouchers, serial numbers and stock are accepted; the rest
-    /// needs a manager.
+    /// By default offers are refused; customer limits, vouchers, serial numbers, stock and offline cards are
+    /// accepted; the rest needs a manager.
     pub rules: BTreeMap<RightKind, CutOffRule>,
     /// The most that one lane risks on a business day, in minor units. The default is about 1,000 dollars.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub risk_max_minor: Option<u32>,
+    /// Whether a single-use coupon is refused while head office cannot say that no other store has it. By default it is
+    /// accepted, and counts as a risk.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub coupons_need_head_office: bool,
 }
 
 impl CutOffPolicy {
@@ -71,7 +77,8 @@ impl CutOffPolicy {
             RightKind::CustomerLimit
             | RightKind::Voucher
             | RightKind::Serial
-            | RightKind::Stock => CutOffRule::Accept,
+            | RightKind::Stock
+            | RightKind::OfflineCards => CutOffRule::Accept,
             _ => CutOffRule::Manager,
         })
     }

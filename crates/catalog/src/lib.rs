@@ -7,6 +7,7 @@
 mod attributes;
 mod card_data;
 mod code;
+mod conflicts;
 mod coupon;
 mod customer;
 mod cut_off;
@@ -25,6 +26,7 @@ mod tender_rule;
 pub use attributes::Attributes;
 pub use card_data::{any_card_data, code_holds_card_data, holds_card_data};
 pub use code::{CodeError, EmbeddedLayout, Embeds, Gtin, ItemCode};
+pub use conflicts::{ConflictRule, RecordKind};
 pub use coupon::{Least, Purchase, PurchaseRule, Purchases};
 pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
@@ -46,7 +48,7 @@ pub use restrictions::{GoodsFilter, SalesBan};
 pub use scan::{CodeRules, CouponCode, Marks, ScannedCode, ScannedItem};
 pub use scanner::{completed_codes, possible_lots, retyped_codes};
 pub use settings::{
-    ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth,
-    PriceConflictRule, Settings, TaxRounding, UnreceiptedReturns, plain_brand,
+    ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth, Settings,
+    TaxRounding, UnreceiptedReturns, plain_brand,
 };
 pub use tender_rule::TenderRule;

@@ -114,9 +114,11 @@ pub struct Settings {
     pub offline_cards: OfflineCards,
     /// What a lane may spend while it cannot ask the others.
     #[serde(skip_serializing_if = "CutOffPolicy::is_default")]
-    pub cut_off: CutOffPolicy,
-    /// Which price stands if a manager changed it while head office's change was on its way.
-    pub price_conflicts: PriceConflictRule,
+    pub cut_off: Box<CutOffPolicy>,
+    /// Which version stands when head office publishes what the store has changed. By default the newest price and
+    /// customer, and head office's of everything else.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub conflicts: BTreeMap<crate::RecordKind, crate::ConflictRule>,
     /// What loyalty points are worth.
     #[serde(skip_serializing_if = "PointsWorth::is_default")]
     pub points: PointsWorth,
@@ -239,11 +241,11 @@ pub struct OfflineCards {
     /// taken.
     #[schemars(extend("additionalProperties" = { "type": "integer", "minimum": 0 }))]
     pub brands: BTreeMap<String, i64>,
-    /// The most payments that wait to be charged.
+    /// The most payments that wait to be charged, at each lane.
     #[schemars(range(max = OfflineCards::PAYMENTS_MAX))]
     pub payments_max: u32,
-    /// The most for all of them together, in minor units.
-    /// By default 200 dollars, or a similar round amount in the store's currency.
+    /// The most for all of them together in the whole store, in minor units.
+    /// By default 500 dollars, or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub sum_max_minor: Option<i64>,
@@ -260,7 +262,7 @@ impl OfflineCards {
     /// `sum_max_minor`, or its default in a currency.
     pub fn sum_max(&self, currency: Currency) -> i64 {
         self.sum_max_minor
-            .unwrap_or_else(|| currency.like_dollars(200))
+            .unwrap_or_else(|| currency.like_dollars(500))
     }
 
     /// Whether the limits are valid and no brand has two.
@@ -445,8 +447,8 @@ impl Default for Settings {
             tips: false,
             tenders: BTreeMap::new(),
             offline_cards: OfflineCards::default(),
-            cut_off: CutOffPolicy::default(),
-            price_conflicts: PriceConflictRule::default(),
+            cut_off: Box::default(),
+            conflicts: BTreeMap::new(),
             points: PointsWorth::default(),
             account_limit_minor: None,
             part_returns: PartReturns::Prorated,
@@ -615,16 +617,6 @@ impl Permission {
             | Permission::AdjustStock => Role::Manager,
         }
     }
-}
-
-/// Which of two prices stands. A manager is told in either case.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum PriceConflictRule {
-    /// The one that was set later.
-    #[default]
-    Newest,
-    HeadOffice,
 }
 
 #[cfg(test)]

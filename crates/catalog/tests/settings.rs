@@ -39,6 +39,7 @@ fn it_has_all_of_them() {
         let left_out = [
             format!("# [[{name}]]"),
             format!("# [{name}."),
+            format!("# [{name}]"),
             format!("\n# {name} = "),
         ];
         assert!(
@@ -73,6 +74,7 @@ fn its_schema_allows_what_is_read() {
         role_limits = { supervisor = { return_minor = 10000 } }
         offline_cards = { brands = { VISA = 2000 } }
         account_limit_minor = 50000
+        conflicts = { prices = "ask", employees = "store" }
     "#;
     assert_eq!(wrong(examples), None);
     for refused in [

@@ -517,6 +517,9 @@ struct Settling {
     pin: Pin,
     /// What was done about it; up to 500 characters are kept.
     decision: String,
+    /// For a `record-conflict`: whether head office's version takes effect after all.
+    #[serde(default)]
+    takes_published: bool,
 }
 
 /// The exception that was settled.
@@ -532,7 +535,15 @@ async fn settle(
 ) -> Result<Json<SettledException>, Failure> {
     let given = Authorization::Manager(settling.manager.as_str().into(), settling.pin);
     let manager = local.lane.authorize(&given).await.map_err(failure)?;
-    let settled = local.lane.settle(manager, number, &settling.decision).await;
+    let settled = local
+        .lane
+        .settle(
+            manager,
+            number,
+            &settling.decision,
+            settling.takes_published,
+        )
+        .await;
     settled.map_err(|problem| Failure(StatusCode::CONFLICT, problem))?;
     Ok(Json(SettledException { number }))
 }

@@ -173,6 +173,7 @@ impl Lane {
         manager: String,
         number: u64,
         decision: &str,
+        takes_published: bool,
     ) -> Result<(), Problem> {
         const DECISION_CHARS_MAX: usize = 500;
         if catalog::holds_card_data(decision) {
@@ -190,7 +191,12 @@ impl Lane {
             at,
             decision,
         };
-        self.agree(&Proposal::Settle { number, settlement }).await
+        self.agree(&Proposal::Settle {
+            number,
+            settlement,
+            takes_published,
+        })
+        .await
     }
 
     /// Issues a badge or a token for a manager who has proved who they are. Only its hash is kept.

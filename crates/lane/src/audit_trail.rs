@@ -49,10 +49,13 @@ pub fn of_proposal(
             author, records, ..
         } => (author.clone(), of_records(records, store)?),
         Proposal::Publish {
-            author, records, ..
+            author,
+            records,
+            at_ms,
+            ..
         } => (
             format!("head office: {author}"),
-            of_records(records, store)?,
+            of_records(&store.as_published(records, *at_ms)?, store)?,
         ),
         Proposal::Credential {
             author,
@@ -75,14 +78,21 @@ pub fn of_proposal(
                 vec![change(what, before.as_deref(), after.as_deref())],
             )
         }
-        Proposal::Settle { number, settlement } => (
-            settlement.by.clone(),
-            vec![change(
+        Proposal::Settle {
+            number,
+            settlement,
+            takes_published,
+        } => {
+            let mut changes = vec![change(
                 format!("exception {number}"),
                 None,
                 Some(&settlement.decision),
-            )],
-        ),
+            )];
+            if *takes_published {
+                changes.extend(of_records(&store.held_back(*number)?, store)?);
+            }
+            (settlement.by.clone(), changes)
+        }
         _ => return Ok(None),
     }))
 }

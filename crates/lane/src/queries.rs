@@ -69,6 +69,10 @@ impl StoreQueries for LaneQueries<'_> {
         self.sources.chain.is_elsewhere(what)
     }
 
+    fn is_unconfirmed(&self, what: &Scarce) -> bool {
+        self.sources.chain.is_unconfirmed(what)
+    }
+
     fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {
         self.store.ordered(item)
     }

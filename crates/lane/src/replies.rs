@@ -62,7 +62,11 @@ impl Lane {
             },
             Query::ReportX => self.report_x(),
             Query::Exceptions => self.exceptions(),
-            Query::Settle { number, decision } => self.decided(number, &decision).await,
+            Query::Settle {
+                number,
+                decision,
+                takes_published,
+            } => self.decided(number, &decision, takes_published).await,
             Query::Print { receipt, paper } => self.print_paper(&receipt, paper).await,
             Query::Email { receipt, to } => self
                 .email_receipt(&receipt, &to)
@@ -172,17 +176,34 @@ impl Lane {
 
     fn exceptions(&self) -> Result<QueryReply, Problem> {
         self.needs(Role::Manager)?;
-        let list = self.read(|tables| StoreView::new(tables).exception_list());
-        let found = list.map_err(unavailable)?.into_iter();
-        let found = found
-            .filter(|record| record.settled.is_none())
-            .map(|record| (record.number, record.message.said(self.language())));
-        Ok(QueryReply::Exceptions(found.collect()))
+        let language = self.language();
+        let found = self.read(|tables| {
+            let store = StoreView::new(tables);
+            let open = store
+                .exception_list()?
+                .into_iter()
+                .filter(|record| record.settled.is_none());
+            open.map(|record| {
+                Ok(api::OpenException {
+                    number: record.number,
+                    about: record.message.said(language),
+                    holds_back: !store.held_back(record.number)?.is_empty(),
+                })
+            })
+            .collect()
+        });
+        Ok(QueryReply::Exceptions(found.map_err(unavailable)?))
     }
 
-    async fn decided(&self, number: u64, decision: &str) -> Result<QueryReply, Problem> {
+    async fn decided(
+        &self,
+        number: u64,
+        decision: &str,
+        takes_published: bool,
+    ) -> Result<QueryReply, Problem> {
         let manager = self.needs(Role::Manager)?.employee.0;
-        self.settle(manager, number, decision).await?;
+        self.settle(manager, number, decision, takes_published)
+            .await?;
         Ok(QueryReply::Settled)
     }
 

@@ -137,6 +137,7 @@ impl Lane {
         let approvals = Approvals::new(core.clone(), register.clone());
         tasks.run(approvals.clone().run());
         tasks.run(sources.rights.clone().run(register.clone()));
+        tasks.run(sources.rights.clone().void_duplicates(register.clone()));
         tasks.run(crate::clock::report(core.clone(), register.clone()));
         let peripherals = peripherals::start(&core, &parts, &register, &copies, &mut tasks);
         let duties = Duties {

@@ -6,7 +6,6 @@ use catalog::{BookVersion, Item, ItemCode, ItemId, PriceSince, Recall, Record, S
 use i18n::exception;
 use sale::{Event, LaneId, Receipt};
 
-use crate::publish::changed_key;
 use crate::store::{
     BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, carried_key, counter, day_key, encode, row,
 };
@@ -109,15 +108,33 @@ impl Rules<'_, '_> {
                 by,
                 now_ms,
             } => self.recover(*epoch, *keeper, by, *now_ms),
+            Proposal::Claim { .. }
+            | Proposal::Transfer { .. }
+            | Proposal::Away { .. }
+            | Proposal::Settle { .. } => self.apply_to_rights(command),
+            Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
+        }
+    }
+
+    fn apply_to_rights(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
+        match command {
             Proposal::Claim {
                 lane,
                 entries,
                 wants,
             } => self.ingest(entries).and_then(|_| self.claim(*lane, wants)),
             Proposal::Transfer { take, give } => self.transfer(take, give),
-            Proposal::Away { lane, next_seq } => self.away(*lane, *next_seq),
-            Proposal::Settle { number, settlement } => self.settle(*number, settlement),
-            Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
+            Proposal::Away {
+                lane,
+                next_seq,
+                is_fenced,
+            } => self.away(*lane, *next_seq, *is_fenced),
+            Proposal::Settle {
+                number,
+                settlement,
+                takes_published,
+            } => self.settle(*number, settlement, *takes_published),
+            _ => unreachable!("`apply` takes all other commands"),
         }
     }
 
@@ -375,7 +392,7 @@ impl Rules<'_, '_> {
             return refused(reason);
         }
         let version = BookVersion(self.count(BOOK)?);
-        self.put(Table::Meta, &changed_key(version), &by)?;
+        self.own_version(version, by, records)?;
         // New items are counted once for all: an import has hundreds in one change.
         let mut new_items = 0;
         for record in records {

@@ -81,7 +81,7 @@ pub enum Proposal {
     },
     /// What head office published, as one book version. Taken only where `after` is what the store took
     /// last, so that asking twice, two leaders, a lost answer or a new epoch change nothing. See
-    /// [`catalog::PriceConflictRule`] for prices that a manager has changed since.
+    /// [`catalog::ConflictRule`] for records that a manager has changed since.
     Publish {
         /// Head office's own number, from 1. A store is sent only what is meant for it, so that
         /// numbers may be left out.
@@ -99,7 +99,12 @@ pub enum Proposal {
     /// Two processes claimed one lane at a time: the one that came second is barred.
     Bar { lane: LaneId, keeps: Run, bars: Run },
     /// A manager has dealt with an exception.
-    Settle { number: u64, settlement: Settlement },
+    Settle {
+        number: u64,
+        settlement: Settlement,
+        /// Whether what it has held back of a publication takes effect now.
+        takes_published: bool,
+    },
     /// A lane asks for shares of scarce things. `entries` are ingested first: what it wants may come from them.
     Claim {
         lane: LaneId,
@@ -107,7 +112,12 @@ pub enum Proposal {
         wants: Vec<Want>,
     },
     /// A lane whose journal ends before `next_seq` has not been reached for a while.
-    Away { lane: LaneId, next_seq: Seq },
+    Away {
+        lane: LaneId,
+        next_seq: Seq,
+        /// Whether all its shares have expired by now, see [`crate::fence_ms`].
+        is_fenced: bool,
+    },
     /// Head office has balances from other stores for this one, and asks for some that it has.
     Transfer {
         take: Vec<Transfer>,

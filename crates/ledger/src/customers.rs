@@ -341,6 +341,14 @@ impl Rules<'_, '_> {
             on: entry.lane,
         };
         let conflict = Customers(self.tables).apply(event, said)?;
+        if let Event::CustomerKept { customer, by, .. } = event
+            && let Some(changed) = StoreView::new(self.tables).customer_of(customer)?
+        {
+            self.own_record(
+                &catalog::Record::Customer(changed),
+                (&by.0, said.at.wall_ms),
+            )?;
+        }
         if let Event::CustomersMerged { .. } = event {
             self.merge_escrows()?;
         }

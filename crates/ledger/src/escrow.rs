@@ -151,6 +151,7 @@ impl StoreView<'_> {
             }
             Scarce::Serial { .. } => Ok(1 - self.piece(what)?.sold),
             Scarce::Stock(item) => self.stock_milli(item),
+            Scarce::OfflineCards => self.offline_left_minor(),
             Scarce::Slip(slip) => Ok(self
                 .suspended(slip)?
                 .is_some_and(|r| r.open.is_some())
@@ -168,6 +169,18 @@ impl StoreView<'_> {
                     .into())
             }
         }
+    }
+
+    fn offline_left_minor(&self) -> Result<i64, TableError> {
+        let settings = self.settings();
+        let waiting = self
+            .cards_stored()?
+            .into_iter()
+            .map(|one| one.stored.card.approval.amount.minor());
+        Ok(waiting.fold(
+            settings.offline_cards.sum_max(settings.currency),
+            i64::saturating_sub,
+        ))
     }
 
     fn refundable(&self, receipt: &str) -> Result<i64, TableError> {

@@ -14,14 +14,24 @@ const SETTLED: &[u8] = b"exceptions-settled";
 /// A manager's decision on an exception. It moves no money: a pay-out or a sale does that.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Settlement {
-    /// The manager's number, or the lane whose entry settled it.
+    /// The manager's number, the lane whose entry settled it, or `rule`.
     pub by: String,
     pub at: LocalTime,
     /// In the manager's words.
     pub decision: String,
 }
 
+impl Settlement {
+    pub const BY_RULE: &str = "rule";
+}
+
 impl StoreView<'_> {
+    pub(crate) fn is_open(&self, number: u64) -> Result<bool, TableError> {
+        let record: Option<ExceptionRecord> =
+            row(self.tables, Table::Exception, &number.to_be_bytes())?;
+        Ok(record.is_some_and(|record| record.settled.is_none()))
+    }
+
     /// How many exceptions are not settled.
     pub fn open_exceptions(&self) -> Result<u64, TableError> {
         Ok(self
@@ -79,8 +89,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let key = [b"clock/".as_slice(), &entry.lane.0].concat();
         if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
-            && row::<ExceptionRecord>(self.tables, Table::Exception, &number.to_be_bytes())?
-                .is_some_and(|told| told.settled.is_none())
+            && StoreView::new(self.tables).is_open(number)?
         {
             return Ok(());
         }
@@ -103,7 +112,15 @@ impl Rules<'_, '_> {
         &mut self,
         number: u64,
         settlement: &Settlement,
+        takes_published: bool,
     ) -> Result<Outcome, TableError> {
+        let store = StoreView::new(self.tables);
+        if takes_published && store.is_open(number)? && store.held_back(number)?.is_empty() {
+            return refused(format!(
+                "Exception {number} holds nothing back from head office, or that has been changed since. Nothing was settled."
+            ));
+        }
+        self.release(number, takes_published)?;
         if let Some(ExceptionRecord {
             kind: ExceptionKind::RightsStranded,
             lane: Some(lane),

@@ -10,8 +10,10 @@ mod apply;
 mod cards;
 mod cluster_version;
 mod command;
+mod conflicts;
 mod customers;
 mod day;
+mod duplicates;
 mod entry;
 mod escrow;
 mod exceptions;
@@ -62,4 +64,4 @@ pub use tables::{
 };
 pub use tentative::{Journals, TentativeState, TentativeTables};
 pub use transfers::{Transfer, balances_raised};
-pub use wallet::Wallet;
+pub use wallet::{Wallet, fence_ms};

@@ -31,6 +31,8 @@ struct HandoverRecord {
     from: u32,
     to: u32,
     counted_minor: i64,
+    /// The tenders that came along.
+    tenders: Vec<Tender>,
     /// Whether a request to the card terminal came along.
     has_card: bool,
     /// Whether the new lane has yet to hear from the card terminal.
@@ -235,6 +237,7 @@ impl Rules<'_, '_> {
             from: from.number,
             to,
             counted_minor: paid_minor(&cart.tenders),
+            tenders: cart.tenders.clone(),
             has_card: from.has_card,
             awaits_card: from.has_card,
             paid_minor: None,
@@ -319,8 +322,11 @@ impl Rules<'_, '_> {
         self.exception(ExceptionKind::PaymentsDiffer, Some(entry), told.note())
     }
 
-    /// The first receipt of a sale stands; a second one goes to a person.
+    /// The first receipt of a sale stands; a second one is voided by its lane, see `duplicates`.
     fn finished(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+        if receipt.voids_duplicate() {
+            return self.duplicate_voided(entry.lane, receipt);
+        }
         let key = finished_key(receipt.cart);
         let first = match row(self.tables, Table::Finished, &key)? {
             Some(FinishedRecord::Receipt(first)) => first,
@@ -334,35 +340,18 @@ impl Rules<'_, '_> {
             }
         };
         let store = StoreView::new(self.tables);
-        // A slip that was resumed twice has been reported as such.
-        if store.handover(&receipt.cart.handover(0))?.is_none() {
-            return Ok(());
+        // The two receipts have in common what was paid before the sale left the lane of one of them.
+        let lanes = [&first, &receipt.id]
+            .map(|id| id.split('-').next().and_then(|number| number.parse().ok()));
+        for turn in 0.. {
+            match store.handover(&receipt.cart.handover(turn))? {
+                Some(record) if !lanes.contains(&Some(record.from)) => {}
+                Some(record) => return self.duplicate(entry, (first, receipt), record.tenders),
+                // A slip that was resumed twice has been reported as such.
+                None if turn == 0 => break,
+                None => return self.duplicate(entry, (first, receipt), Vec::new()),
+            }
         }
-        let twice = exception::FinishedTwice {
-            first: &first,
-            second: &receipt.id,
-            total: receipt.totals.total,
-            lane: self.lane_number(entry.lane)?,
-        };
-        let mut message = twice.note();
-        let charge = |tender: &Tender| match tender {
-            Tender::Card { card, .. } => Some(card.approval.transaction.clone()),
-            _ => None,
-        };
-        let earlier = store
-            .sold_receipt(&first, None)?
-            .map(|sold| sold.receipt.tenders)
-            .unwrap_or_default();
-        for tender in receipt.tenders.iter().filter(|own| {
-            charge(own).is_some() && earlier.iter().any(|other| charge(other) == charge(own))
-        }) {
-            message = message.and(
-                exception::PostedTwice {
-                    amount: tender.amount(),
-                }
-                .note(),
-            );
-        }
-        self.exception(ExceptionKind::FinishedTwice, Some(entry), message)
+        Ok(())
     }
 }

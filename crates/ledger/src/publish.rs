@@ -3,16 +3,16 @@
 //!
 //! Invariant: what a store has taken is written with what it changed, so that no publication is taken
 //! twice or left out, whoever proposes it however often. A record that cannot be used is before a
-//! person and blocks neither the others of its publication nor the publications behind it. A price
-//! that a manager set after head office had published another is settled by the store's rule, in the open.
+//! person and blocks neither the others of its publication nor the publications behind it. What
+//! the store has changed itself is settled in `conflicts`.
 
 use std::slice;
 
-use catalog::{BookVersion, PriceConflictRule, Record, Reference};
+use catalog::{BookVersion, Record};
 use i18n::{Note, exception};
 
 use crate::apply::{Rules, refused};
-use crate::store::{BOOK, PUBLISHED, row};
+use crate::store::{BOOK, PUBLISHED};
 use crate::{
     ExceptionKind, Outcome, PublishedRecord, StoreView, Table, TableError, TakenPublication,
 };
@@ -48,22 +48,20 @@ impl Rules<'_, '_> {
                     if let Record::Customer(customer) = record {
                         self.note_published(&customer.id)?;
                     }
-                    let settled = self.settle_price(record.clone(), at_ms, &mut conflicts)?;
-                    self.record(&settled, version)?;
+                    match StoreView::new(self.tables).conflict(record, at_ms)? {
+                        None => self.published_record(record, version)?,
+                        Some(conflict) => {
+                            if let Some(settled) = conflict.in_force() {
+                                self.published_record(&settled, version)?;
+                            }
+                            conflicts.push(conflict);
+                        }
+                    }
                 }
                 Some(reason) => reasons.push(reason),
             }
         }
-        let count = conflicts.len().saturating_sub(REASONS_SHOWN);
-        let more = (count > 0).then(|| exception::AndMore { count }.note());
-        if let Some(told) = conflicts
-            .into_iter()
-            .take(REASONS_SHOWN)
-            .chain(more)
-            .reduce(Note::and)
-        {
-            self.exception(ExceptionKind::PriceConflict, None, told)?;
-        }
+        self.report(conflicts, at_ms)?;
         if !reasons.is_empty() {
             let of = records.len() + left_out.len();
             self.exception(
@@ -73,39 +71,6 @@ impl Rules<'_, '_> {
             )?;
         }
         Ok(Outcome::Changed { version })
-    }
-
-    /// A published record as it takes effect.
-    fn settle_price(
-        &self,
-        mut record: Record,
-        published_ms: u64,
-        conflicts: &mut Vec<Note>,
-    ) -> Result<Record, TableError> {
-        if let Record::Item(item) = &mut record
-            && let Some(old) = row::<catalog::Item>(self.tables, Table::Item, item.id.0.as_bytes())?
-            && old.price != item.price
-            && let Some((by, at_ms)) =
-                row::<(String, u64)>(self.tables, Table::Meta, &changed_key(old.price_since))?
-            && at_ms > published_ms
-        {
-            let theirs = item.price;
-            if StoreView::new(self.tables).settings().price_conflicts == PriceConflictRule::Newest {
-                item.price = old.price;
-            }
-            conflicts.push(
-                exception::PriceConflict {
-                    item: &item.id,
-                    description: &item.description,
-                    theirs,
-                    ours: old.price,
-                    by,
-                    price: item.price,
-                }
-                .note(),
-            );
-        }
-        Ok(record)
     }
 
     fn note_taken(
@@ -124,19 +89,19 @@ impl Rules<'_, '_> {
     }
 }
 
-fn in_words(number: u64, of: usize, reasons: &[String]) -> Note {
-    let count = reasons.len();
-    let words = reasons[..count.min(REASONS_SHOWN)].join(" ");
-    let told = exception::NotPublished { number, count, of }.note();
-    let told = told.and(exception::Told { words }.note());
-    let told = match count.saturating_sub(REASONS_SHOWN) {
-        0 => told,
-        count => told.and(exception::AndMore { count }.note()),
-    };
-    told.and(exception::PUBLISH_AGAIN.note())
+/// The first few notes, and how many more there are.
+pub(crate) fn listed(notes: impl ExactSizeIterator<Item = Note>) -> Option<Note> {
+    let count = notes.len().saturating_sub(REASONS_SHOWN);
+    let more = (count > 0).then(|| exception::AndMore { count }.note());
+    notes.take(REASONS_SHOWN).chain(more).reduce(Note::and)
 }
 
-/// Where it is kept who made a book version in the store, and when.
-pub(crate) fn changed_key(version: BookVersion) -> Vec<u8> {
-    [b"changed/".as_slice(), &version.0.to_be_bytes()].concat()
+fn in_words(number: u64, of: usize, reasons: &[String]) -> Note {
+    let count = reasons.len();
+    let reasons = listed(reasons.iter().map(|words| exception::Told { words }.note()));
+    let told = exception::NotPublished { number, count, of }.note();
+    reasons
+        .into_iter()
+        .fold(told, Note::and)
+        .and(exception::PUBLISH_AGAIN.note())
 }

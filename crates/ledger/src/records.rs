@@ -371,8 +371,8 @@ pub enum ExceptionKind {
     PaymentsDiffer,
     /// The last piece in stock was sold, and then another.
     StockBelowZero,
-    /// A manager changed a price while head office's change was on its way.
-    PriceConflict,
+    /// Head office published what the store had changed itself, see [`catalog::ConflictRule`].
+    RecordConflict,
     /// A lane that was away when a day was closed has brought receipts of that day.
     DayClosedWithout,
     /// The clock of a lane's machine is wrong, and the lane sells by the store's time.

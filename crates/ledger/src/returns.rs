@@ -55,7 +55,7 @@ impl Rules<'_, '_> {
             self.unreceipted(entry, receipt, &key, minor)?;
         }
         for (key, added) in receipt.credit_moves() {
-            self.credit(entry, &key, added)?;
+            self.credit(entry, receipt, &key, added)?;
         }
         self.points(entry, receipt, &record)?;
         for (customer, added) in receipt.account_moves() {
@@ -276,7 +276,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let moved = StoreView::new(self.tables).points_moved(receipt)?;
         for (customer, points) in moved.into_iter().filter(|(_, points)| *points != 0) {
-            self.credit(entry, &points_key(&customer), points)?;
+            self.credit(entry, receipt, &points_key(&customer), points)?;
         }
         self.points_back(receipt, &ReceiptRecord::default(), record)
     }
@@ -339,7 +339,13 @@ impl Rules<'_, '_> {
     }
 
     /// Adds to what a credit note or a gift card holds, or to a customer's points; below zero it is spent.
-    fn credit(&mut self, entry: &Entry, key: &str, added: i64) -> Result<(), TableError> {
+    fn credit(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        key: &str,
+        added: i64,
+    ) -> Result<(), TableError> {
         if added < 0 && planted::is("spent-credit-stays") {
             return Ok(());
         }
@@ -350,37 +356,17 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         let lane = self.lane_number(entry.lane)?;
-        let over = left.max(added).saturating_neg();
-        let amount = Money::from_minor(over, StoreView::new(self.tables).settings().currency);
-        let (what, message) = match (gift_card_of(key), customer_of_points(key)) {
-            (_, Some(customer)) => (
-                Scarce::Points(customer.into()),
-                exception::PointsOverspent {
-                    customer,
-                    lane,
-                    count: over,
-                }
-                .note(),
-            ),
-            (Some(number), None) => (
-                Scarce::GiftCard(number.to_owned()),
-                exception::GiftCardOverspent {
-                    number,
-                    lane,
-                    amount,
-                }
-                .note(),
-            ),
-            (None, None) => (
-                Scarce::CreditNote(key.to_owned()),
-                exception::CreditNoteOverspent {
-                    number: key,
-                    lane,
-                    amount,
-                }
-                .note(),
-            ),
+        let what = match (gift_card_of(key), customer_of_points(key)) {
+            (_, Some(customer)) => Scarce::Points(customer.into()),
+            (Some(number), None) => Scarce::GiftCard(number.to_owned()),
+            (None, None) => Scarce::CreditNote(key.to_owned()),
         };
+        let over = exception::Overspent {
+            receipt: &receipt.id,
+            lane,
+            amount: what.amount(left.max(added).saturating_neg(), receipt.change.currency()),
+        };
+        let message = what.name().and(over.note());
         self.overspent(entry, what, ExceptionKind::CreditOverspent, message)
     }
 }

@@ -1,7 +1,9 @@
 //! What a lane that is away leaves behind: a sale that is partly paid, and rights that nobody else can use.
 //!
-//! Both go to a person, and settle themselves when the lane returns or the sale is taken over. A manager who
-//! settles stranded rights writes them off.
+//! Both go to a person, and settle themselves when the lane returns or the sale is taken over. Rights do so only
+//! after their fence. They count as spent until then and beyond, unless a manager writes them off.
+
+use std::collections::BTreeMap;
 
 use catalog::Reference;
 use i18n::{Note, exception, scarce};
@@ -20,16 +22,18 @@ fn away_key(lane: LaneId) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
+    /// The exceptions that were raised because a lane is away.
+    fn told_of(&self, lane: LaneId) -> Result<BTreeMap<ExceptionKind, u64>, TableError> {
+        Ok(row(self.tables, Table::Meta, &away_key(lane))?.unwrap_or_default())
+    }
+
     /// What a person has yet to be told if this lane is away.
-    pub fn stranded(&self, record: &LaneRecord) -> Result<Vec<(ExceptionKind, Note)>, TableError> {
+    pub fn stranded(
+        &self,
+        record: &LaneRecord,
+        is_fenced: bool,
+    ) -> Result<Vec<(ExceptionKind, Note)>, TableError> {
         let mut found = Vec::new();
-        if self
-            .tables
-            .get(Table::Meta, &away_key(record.lane))?
-            .is_some()
-        {
-            return Ok(found);
-        }
         let (lane, currency) = (record.number, self.settings().currency);
         if let Some(open) = self.open_sale_of(record)?
             && (open.card.is_some() || !open.cart.tenders.is_empty())
@@ -62,7 +66,7 @@ impl StoreView<'_> {
                 );
             }
         }
-        if !held.is_empty() {
+        if is_fenced && !held.is_empty() {
             let told = held
                 .into_iter()
                 .fold(exception::RightsStranded { lane }.note(), Note::and);
@@ -71,13 +75,20 @@ impl StoreView<'_> {
                 told.and(exception::WRITE_OFF.note()),
             ));
         }
+        let told = self.told_of(record.lane)?;
+        found.retain(|(kind, _)| !told.contains_key(kind));
         Ok(found)
     }
 }
 
 impl Rules<'_, '_> {
     /// Changes nothing if the lane was heard from after `next_seq`.
-    pub(crate) fn away(&mut self, lane: LaneId, next_seq: Seq) -> Result<Outcome, TableError> {
+    pub(crate) fn away(
+        &mut self,
+        lane: LaneId,
+        next_seq: Seq,
+        is_fenced: bool,
+    ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
         let Some(record) = store
             .lane(lane)?
@@ -85,10 +96,10 @@ impl Rules<'_, '_> {
         else {
             return Ok(Outcome::Done);
         };
-        let mut numbers = Vec::new();
-        for (kind, message) in store.stranded(&record)? {
+        let mut numbers = store.told_of(lane)?;
+        for (kind, message) in store.stranded(&record, is_fenced)? {
             self.exception_of_lane(kind, lane, message)?;
-            numbers.push(StoreView::new(self.tables).exceptions()?);
+            numbers.insert(kind, StoreView::new(self.tables).exceptions()?);
             self.put(Table::Meta, &away_key(lane), &numbers)?;
         }
         Ok(Outcome::Done)
@@ -100,9 +111,10 @@ impl Rules<'_, '_> {
         lane: LaneId,
         entry: &Entry,
     ) -> Result<(), TableError> {
-        let Some(numbers) = row::<Vec<u64>>(self.tables, Table::Meta, &away_key(lane))? else {
+        let numbers = StoreView::new(self.tables).told_of(lane)?;
+        if numbers.is_empty() {
             return Ok(());
-        };
+        }
         let stamped = LocalTime {
             unix_ms: entry.stamp().unwrap_or_default().wall_ms,
             offset_minutes: 0,
@@ -121,7 +133,7 @@ impl Rules<'_, '_> {
             }
             .to_owned(),
         };
-        for number in numbers {
+        for number in numbers.into_values() {
             self.record_settlement(number, &settlement)?;
         }
         self.tables.set(Table::Meta, &away_key(lane), None)

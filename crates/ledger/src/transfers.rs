@@ -106,7 +106,10 @@ impl Rules<'_, '_> {
             if let Some((_, key)) = StoreView::new(self.tables).named(&one.balance)?
                 && one.total > before
             {
-                self.add_credit(&key, one.total - before)?;
+                self.add_credit(
+                    &key,
+                    one.total - planted::instead("balance-taken-twice", 0, before),
+                )?;
                 self.put(Table::Transfer, &counter, &one.total)?;
             }
         }
@@ -124,7 +127,7 @@ impl Rules<'_, '_> {
             let units = store.free(&store.escrow(&what)?)?;
             if units > 0 {
                 total = total.saturating_add(units);
-                self.add_credit(&key, -units)?;
+                self.add_credit(&key, planted::instead("balance-given-and-kept", 0, -units))?;
                 self.put(Table::Transfer, &counter, &total)?;
             }
         }

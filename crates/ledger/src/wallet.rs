@@ -1,8 +1,8 @@
 //! A lane's side of escrow: the shares that one process may spend.
 //!
 //! A wallet is never stored. A process that starts has no shares, so neither an old disk nor a copied one can
-//! spend anything twice. Times are those of any monotonic clock; they decide how long a share is kept, never
-//! whether it is safe to spend.
+//! spend anything twice. Times are those of any monotonic clock. A share is a lease that runs from the moment of
+//! asking: its holder stops a little before it ends, and the store offers it for write-off a little after.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,13 +18,35 @@ const KEPT_MS: u64 = 5_000;
 /// The last units of an offer wait only for the command that asked for them.
 const LAST_KEPT_MS: u64 = 250;
 
+/// No clock is taken to run faster or slower than by one part in this many.
+const DRIFT_ONE_IN: u64 = 20;
+
+fn lease_ms(kind: RightKind) -> u64 {
+    match kind {
+        RightKind::Offer => 4 * OFFER_KEPT_MS,
+        _ => 3 * KEPT_MS,
+    }
+}
+
+/// How long after a grant its holder has surely stopped spending it.
+pub fn fence_ms(kind: RightKind) -> u64 {
+    lease_ms(kind) + lease_ms(kind) / DRIFT_ONE_IN
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Lease {
+    share: Share,
+    used_ms: u64,
+    ends_ms: u64,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Wallet {
     last: ShareId,
-    /// Each with the time of its last use. An empty one stays until the store has surely heard of that.
-    shares: Vec<(Share, u64)>,
-    /// Requests whose answer may still come.
-    asked: BTreeSet<ShareId>,
+    /// An empty share stays until the store has surely heard of that.
+    leases: Vec<Lease>,
+    /// Requests whose answer may still come, and when they were made.
+    asked: BTreeMap<ShareId, u64>,
     /// Shares whose return is in the journal and not applied yet.
     returned: BTreeSet<ShareId>,
     /// When units of offers were drawn lately.
@@ -36,25 +58,25 @@ impl Wallet {
     pub fn new(started: Seq) -> Wallet {
         Wallet {
             last: ShareId { started, number: 0 },
-            shares: Vec::new(),
-            asked: BTreeSet::new(),
+            leases: Vec::new(),
+            asked: BTreeMap::new(),
             returned: BTreeSet::new(),
             uses: BTreeMap::new(),
         }
     }
 
     /// What can be spent.
-    pub fn shares(&self) -> Vec<Share> {
-        self.shares
+    pub fn shares(&self, now_ms: u64) -> Vec<Share> {
+        self.leases
             .iter()
-            .filter(|(share, _)| share.right.units > 0)
-            .map(|(share, _)| share.clone())
+            .filter(|lease| lease.share.right.units > 0 && now_ms < lease.ends_ms)
+            .map(|lease| lease.share.clone())
             .collect()
     }
 
     /// Whether time alone changes nothing.
     pub fn is_at_rest(&self) -> bool {
-        self.shares.is_empty() && self.asked.is_empty() && self.uses.is_empty()
+        self.leases.is_empty() && self.asked.is_empty() && self.uses.is_empty()
     }
 
     fn recent_use(&self, what: &Scarce) -> i64 {
@@ -67,9 +89,9 @@ impl Wallet {
     }
 
     /// Begins a request, which [`Wallet::answered`] must end.
-    pub fn ask(&mut self, right: Right) -> Want {
+    pub fn ask(&mut self, right: Right, now_ms: u64) -> Want {
         self.last.number += 1;
-        self.asked.insert(self.last);
+        self.asked.insert(self.last, now_ms);
         let ahead = match right.what.kind() {
             RightKind::Offer => self.recent_use(&right.what) + right.units,
             _ => 0,
@@ -90,16 +112,23 @@ impl Wallet {
             planted::instead("silence-grants", share.right.units, 0),
             |grant| grant.units,
         );
-        if self.asked.remove(&share.id) && share.right.units > 0 {
-            self.shares.push((share, now_ms));
+        if let Some(asked_ms) = self.asked.remove(&share.id)
+            && share.right.units > 0
+        {
+            let lease_ms = lease_ms(share.right.what.kind());
+            self.leases.push(Lease {
+                share,
+                used_ms: now_ms,
+                ends_ms: asked_ms + lease_ms - lease_ms / DRIFT_ONE_IN,
+            });
         }
     }
 
     /// Takes off what a sale drew.
     pub fn spend(&mut self, drawn: &[Share], now_ms: u64) {
         for Share { id, right } in drawn {
-            if let Some((share, used_ms)) =
-                self.shares.iter_mut().find(|(share, _)| share.id == *id)
+            if let Some(Lease { share, used_ms, .. }) =
+                self.leases.iter_mut().find(|lease| lease.share.id == *id)
             {
                 share.right.units -= planted::instead("share-never-empty", 0, right.units);
                 *used_ms = now_ms;
@@ -140,22 +169,31 @@ impl Wallet {
             }
             counted.extend(own);
         }
-        self.shares.retain(|(share, used_ms)| {
-            age(used_ms)
-                < match share.right.what.kind() {
-                    _ if running_out.contains(&share.id) => LAST_KEPT_MS,
-                    RightKind::Offer if share.right.units > 0 => OFFER_KEPT_MS,
-                    _ => KEPT_MS,
-                }
-        });
+        self.leases.retain(
+            |Lease {
+                 share,
+                 used_ms,
+                 ends_ms,
+             }| {
+                now_ms < *ends_ms
+                    && age(used_ms)
+                        < match share.right.what.kind() {
+                            _ if running_out.contains(&share.id) => LAST_KEPT_MS,
+                            RightKind::Offer if share.right.units > 0 => OFFER_KEPT_MS,
+                            _ => KEPT_MS,
+                        }
+            },
+        );
         self.returned.retain(|id| counted.contains(id));
         let is_kept = |id: &ShareId| {
-            self.shares.iter().any(|(share, _)| share.id == *id)
+            self.leases.iter().any(|lease| lease.share.id == *id)
                 && !planted::is("returned-share-spent")
         };
         Ok(counted
             .into_iter()
-            .filter(|id| !is_kept(id) && !self.asked.contains(id) && !self.returned.contains(id))
+            .filter(|id| {
+                !is_kept(id) && !self.asked.contains_key(id) && !self.returned.contains(id)
+            })
             .collect())
     }
 
@@ -171,14 +209,14 @@ impl Wallet {
     }
 
     /// Requests for offers of which this lane runs low and the store does not.
-    pub fn top_ups(&mut self, store: &StoreView<'_>) -> Result<Vec<Want>, TableError> {
+    pub fn top_ups(&mut self, store: &StoreView<'_>, now_ms: u64) -> Result<Vec<Want>, TableError> {
         let mut low = Vec::new();
         for what in self.uses.keys().filter(|_| self.asked.is_empty()) {
             let own = self
-                .shares
+                .leases
                 .iter()
-                .filter(|(share, _)| share.right.what == *what);
-            let left: i64 = own.map(|(share, _)| share.right.units).sum();
+                .filter(|lease| lease.share.right.what == *what);
+            let left: i64 = own.map(|lease| lease.share.right.units).sum();
             let fair = store.free(&store.escrow(what)?)? / (2 * store.sharing_lanes()?);
             if 2 * left < self.recent_use(what).min(fair) {
                 low.push(Right {
@@ -187,19 +225,22 @@ impl Wallet {
                 });
             }
         }
-        Ok(low.into_iter().map(|right| self.ask(right)).collect())
+        Ok(low
+            .into_iter()
+            .map(|right| self.ask(right, now_ms))
+            .collect())
     }
 
     /// Gives up everything, when the lane closes.
     pub fn empty(&mut self) -> Vec<ShareId> {
         self.uses.clear();
         let shares = self
-            .shares
+            .leases
             .drain(..)
-            .filter(|(share, _)| share.right.units > 0);
+            .filter(|lease| lease.share.right.units > 0);
         shares
-            .map(|(share, _)| share.id)
-            .chain(std::mem::take(&mut self.asked))
+            .map(|lease| lease.share.id)
+            .chain(std::mem::take(&mut self.asked).into_keys())
             .collect()
     }
 }

@@ -530,6 +530,10 @@ pub fn card_answered(
         events.extend(taken_back(register, &pending.ask, &approval, ctx));
     }
     match (answer, &pending.ask.work) {
+        (CardAnswer::Approved { approval }, _) if approval.charge_at.is_some() => {
+            events.extend(done(register, &pending.ask, *approval, ctx)?);
+            return Ok(offline::within_rights(register, &pending.ask, events, ctx));
+        }
         (CardAnswer::Approved { approval }, _) => events.extend(match late {
             // Another lane may have counted this charge.
             true if ctx.queries.is_card_shared(&pending.ask) => Vec::new(),

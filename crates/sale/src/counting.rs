@@ -50,7 +50,7 @@ pub(crate) fn move_others(others: &mut Others, event: &Event) {
         *sum = sum.saturating_add(minor);
     };
     match event {
-        Event::Completed { receipt, .. } => {
+        Event::Completed { receipt, .. } if !receipt.voids_duplicate() => {
             let tenders = receipt.tenders.iter().filter_map(lies_in_drawer);
             tenders.for_each(|(of, minor)| add(of, minor));
         }

@@ -17,6 +17,7 @@ mod customers;
 mod date;
 mod decide;
 mod drawer;
+mod duplicates;
 mod eligible;
 mod empties;
 mod event;
@@ -72,6 +73,7 @@ pub use card::{
 pub use command::{Command, CountedCash, Pin};
 pub use counting::Pile;
 pub use decide::{Context, decide, events_of_refusal, events_of_wrong_pin};
+pub use duplicates::{Duplicate, void_duplicate};
 pub use event::{
     CashMovement, Event, LaneAtClose, LaneStands, Line, LineData, LineDetail, LineTax,
     OverrideReason, Tender,
@@ -80,7 +82,7 @@ pub use gift_cards::{gift_card_key, gift_card_of};
 pub use history::PurchaseHistory;
 pub use ids::{CartId, IdError, LaneId, StoreId};
 pub use limits::{PromotionUses, UsedUp, WhyUsedUp, used_up};
-pub use needs::{Lookups, Need, ReturnedGoods, Undecided};
+pub use needs::{Lookups, Need, ReturnedGoods, Undecided, settled};
 pub use offline::{CardStored, card_charged};
 pub use people::{Approver, prove};
 pub use points::{customer_of_points, points_key};

@@ -112,7 +112,7 @@ impl Lookups {
 }
 
 /// The result of a decision. Needs come before events and before a refusal, which may only be due to them.
-pub(crate) fn settled(
+pub fn settled(
     decision: Result<Vec<Event>, Refusal>,
     ctx: &Context<'_>,
 ) -> Result<Vec<Event>, Undecided> {
@@ -170,7 +170,8 @@ impl Context<'_> {
     /// Has head office keep a single-use coupon for this store.
     pub(crate) fn needs_coupon(&self, coupon: &str) -> Result<(), Refusal> {
         let coupon = coupon.to_owned();
-        if self.needs_from_chain(Scarce::Coupon(coupon.clone()), false) {
+        let is_awaited = self.reference.settings().cut_off.coupons_need_head_office;
+        if self.needs_from_chain(Scarce::Coupon(coupon.clone()), is_awaited) {
             return Err(Refusal::CouponElsewhere { coupon });
         }
         Ok(())

@@ -15,7 +15,7 @@ use crate::card::worded;
 use crate::decide::Decision;
 use crate::{
     CardAnswer, CardApproval, CardAsk, CardPaid, CardSource, CardWork, Cards, Cart, Context, Event,
-    LocalTime, Receipt, Refusal, Register, Tender,
+    LocalTime, Receipt, Refusal, Register, Rights, Tender, rights,
 };
 
 /// How long before a person is told that a card could not be charged yet.
@@ -108,11 +108,36 @@ fn may_take(
     }
     let (payments, sum) = waiting(register);
     let sum = Money::from_minor(sum.saturating_add(asked.minor()), asked.currency());
-    // Each lane has a fixed share of this risk, so it asks nobody.
+    // The store's limit is a right, see `within_rights`. This holds also for a lane that cannot ask for it.
     match payments < limits.payments_max && sum.minor() <= limits.sum_max(sum.currency()) {
         true => Ok(()),
         false => Err(": this lane has taken as much without it as it may".to_owned()),
     }
+}
+
+/// The events of an accepted card with the right to that risk, or else those of a declined one. Nothing has been charged,
+/// so unlike any other answer of a terminal this one can be turned down.
+pub(crate) fn within_rights(
+    register: &Register,
+    ask: &CardAsk,
+    events: Vec<Event>,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let ctx = &Context {
+        rights: Rights::today(register, ctx),
+        ..*ctx
+    };
+    rights::gate(register, events, ctx).unwrap_or_else(|_| {
+        let reason =
+            "the acquirer cannot be reached: the store has taken as much without it as it may"
+                .to_owned();
+        vec![Event::CardAnswered {
+            ask: Box::new(ask.clone()),
+            answer: CardAnswer::Declined { reason },
+            late: false,
+            at: ctx.now,
+        }]
+    })
 }
 
 /// Refuses to suspend a sale with a card payment that has not been charged yet, because it counts towards this

@@ -211,6 +211,7 @@ worded! {
         Ordered { item: String, slip: String },
         BalanceElsewhere { what: String },
         CouponElsewhere { coupon: String },
+        CouponUnconfirmed { coupon: String },
         NoSaleThere { lane: u32 },
         TakenOver { lane: u32 },
     }

@@ -199,7 +199,7 @@ impl Cover {
             return Ok(());
         }
         if let Scarce::Coupon(coupon) = what {
-            unused(coupon, ctx).map_err(|refusal| (more, refusal))?;
+            unused(what, coupon, ctx).map_err(|refusal| (more, refusal))?;
         }
         if let Some(refusal) = on_the_counter(&demand.right, more, ctx) {
             ctx.rights.risked_by.ok_or((more, refusal))?;
@@ -212,7 +212,9 @@ impl Cover {
         });
         self.drawn.extend(drawn);
         if missing <= 0 {
-            return Ok(());
+            return self
+                .without_head_office(demand, ctx)
+                .map_err(|refusal| (more, refusal));
         }
         let part = i128::from(demand.worth_minor.max(0)) * i128::from(missing) / i128::from(*units);
         let rest = Demand::new(
@@ -223,6 +225,33 @@ impl Cover {
         self.may_risk(&rest, ctx)
             .map_err(|refusal| (missing, refusal))?;
         self.risked.push(rest);
+        Ok(())
+    }
+
+    /// What the lane may still risk today, in minor units.
+    fn risk_left(&self, ctx: &Context<'_>) -> i64 {
+        let settings = ctx.reference.settings();
+        let risked = ctx.rights.risked_minor.saturating_add(worth(&self.risked));
+        settings
+            .cut_off
+            .risk_max(settings.currency)
+            .saturating_sub(risked)
+            .max(0)
+    }
+
+    /// A coupon that this store has granted is still a risk if another store may have taken it.
+    fn without_head_office(&mut self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let what = &demand.right.what;
+        if let Scarce::Coupon(coupon) = what
+            && ctx.queries.is_unconfirmed(what)
+        {
+            if demand.worth_minor > self.risk_left(ctx) {
+                return Err(Refusal::CouponUnconfirmed {
+                    coupon: coupon.clone(),
+                });
+            }
+            self.risked.push(demand.clone());
+        }
         Ok(())
     }
 
@@ -252,13 +281,8 @@ impl Cover {
                 settings.cut_off.rule(thing.kind()),
             ),
         };
-        let risked = rights.risked_minor.saturating_add(worth(&self.risked));
         let money = |minor| Money::from_minor(minor, settings.currency);
-        let left = settings
-            .cut_off
-            .risk_max(settings.currency)
-            .saturating_sub(risked)
-            .max(0);
+        let left = self.risk_left(ctx);
         let is_allowed = rule == CutOffRule::Accept
             || (rule == CutOffRule::Manager && rights.risked_by.is_some());
         match rule {
@@ -300,13 +324,17 @@ impl Cover {
     }
 }
 
-fn unused(coupon: &str, ctx: &Context<'_>) -> Result<(), Refusal> {
-    match ctx.queries.coupon_used(coupon) {
-        Some(receipt) => Err(Refusal::CouponUsed {
-            coupon: coupon.to_owned(),
-            receipt,
-        }),
-        None => ctx.needs_coupon(coupon),
+fn unused(what: &Scarce, code: &str, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let coupon = code.to_owned();
+    if let Some(receipt) = ctx.queries.coupon_used(code) {
+        return Err(Refusal::CouponUsed { coupon, receipt });
+    }
+    ctx.needs_coupon(code)?;
+    match ctx.reference.settings().cut_off.coupons_need_head_office
+        && ctx.queries.is_unconfirmed(what)
+    {
+        true => Err(Refusal::CouponUnconfirmed { coupon }),
+        false => Ok(()),
     }
 }
 

@@ -48,6 +48,8 @@ pub enum Scarce {
     },
     /// In thousandths. It is scarce only while an order has reserved some.
     Stock(ItemId),
+    /// What the store accepts of cards that have yet to be charged, in minor units.
+    OfflineCards,
     /// A suspended sale.
     Slip(String),
     /// The open sale of a lane, by [`Cart::handover`], after this many events.
@@ -72,6 +74,7 @@ impl Scarce {
             Scarce::Unreceipted { .. } => RightKind::UnreceiptedRefund,
             Scarce::Serial { .. } => RightKind::Serial,
             Scarce::Stock(_) => RightKind::Stock,
+            Scarce::OfflineCards => RightKind::OfflineCards,
             Scarce::Slip(_) | Scarce::OpenSale { .. } => RightKind::Sale,
         }
     }
@@ -96,6 +99,7 @@ impl Scarce {
             Scarce::Unreceipted { .. } => scarce::UNRECEIPTED.note(),
             Scarce::Serial { serial, .. } => scarce::Serial { serial }.note(),
             Scarce::Stock(item) => scarce::Stock { item }.note(),
+            Scarce::OfflineCards => scarce::OFFLINE_CARDS.note(),
             Scarce::Slip(slip) => scarce::Slip { slip }.note(),
             Scarce::OpenSale { .. } => scarce::OPEN_SALE.note(),
         }
@@ -104,9 +108,10 @@ impl Scarce {
     /// Units of it as a person reads them.
     pub fn amount(&self, units: i64, currency: money::Currency) -> String {
         match self.kind() {
-            RightKind::StoredValue | RightKind::Account | RightKind::UnreceiptedRefund => {
-                Money::from_minor(units, currency).to_string()
-            }
+            RightKind::StoredValue
+            | RightKind::Account
+            | RightKind::UnreceiptedRefund
+            | RightKind::OfflineCards => Money::from_minor(units, currency).to_string(),
             RightKind::Stock => units.unsigned_abs().div_ceil(1000).to_string(),
             RightKind::Refund => units.min(1).to_string(),
             _ => units.to_string(),
@@ -238,6 +243,9 @@ fn of_tender(tender: &Tender, ctx: &Context<'_>) -> Option<Demand> {
         Tender::Account { customer, .. } => {
             ctx.reference.settings().account_limit_minor?;
             (Scarce::Account(customer.clone()), minor)
+        }
+        Tender::Card { card, .. } if tender.is_charged_later() => {
+            (Scarce::OfflineCards, card.approval.amount.minor())
         }
         // No wildcard: a new tender must say here what it spends.
         Tender::Cash { .. }

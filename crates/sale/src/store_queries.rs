@@ -35,6 +35,11 @@ pub trait StoreQueries {
         false
     }
 
+    /// Whether there may be other stores, and head office has not said that a coupon is this store's.
+    fn is_unconfirmed(&self, _what: &Scarce) -> bool {
+        false
+    }
+
     /// The slip of an order that has reserved an item, and the thousandths that all orders have.
     fn ordered(&self, _item: &ItemId) -> Option<(String, i64)> {
         None

@@ -216,6 +216,10 @@ impl Tally {
         let total = totals.total.minor();
         self.receipts.add(total);
         self.breakdown.add(receipt);
+        if receipt.voids_duplicate() {
+            // Cash that was paid before the take-over stays where it is.
+            self.set_aside = self.set_aside.saturating_sub(cash_of(&receipt.tenders));
+        }
         add_to(&mut self.hours, &receipt.priced_at.hour(), total);
         add_to(&mut self.cashiers, &receipt.cashier.0, total);
         self.gross.add(totals.gross.minor());
@@ -350,6 +354,7 @@ impl Tally {
 /// The change that an event makes to the cash in an open drawer, in minor units.
 pub(crate) fn cash_effect(event: &Event) -> i64 {
     match event {
+        Event::Completed { receipt, .. } if receipt.voids_duplicate() => 0,
         Event::Completed { receipt, .. } => tendered(receipt)
             .into_iter()
             .filter(|(kind, _)| *kind == "cash")

@@ -412,7 +412,7 @@ fn not_for_goods(tender: &str, left: Money) -> Refusal {
     Refusal::TenderNotForGoods { tender, left }
 }
 
-fn receipt_id(register: &Register, ctx: &Context<'_>) -> String {
+pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> String {
     // The number of a training receipt cannot be mistaken for a real one.
     let mark = if register.is_training { "T" } else { "" };
     format!("{mark}{}-{:06}", ctx.lane_number, receipt_number(register))

@@ -21,9 +21,10 @@ use crate::people::{Who, reasoned};
 use crate::returns::{back, given_back};
 use crate::tender::tendered_by;
 use crate::{
-    CardPaid, CardSource, CardWork, Cart, CartId, CartPhase, Context, Event, HandedCoupon, Line,
-    LineTotal, OverrideReason, Reason, Receipt, Refusal, Register, ReturnOf, Returner, SoldReceipt,
-    Tender, card, customers, drawer, evolve, gift_cards, points, price, receipt_code,
+    BusinessDay, CardPaid, CardSource, CardWork, Cart, CartId, CartPhase, Context, Event,
+    HandedCoupon, Line, LineTotal, OverrideReason, Reason, Receipt, Refusal, Register, ReturnOf,
+    Returner, SoldReceipt, Tender, card, customers, drawer, evolve, gift_cards, points, price,
+    receipt_code,
 };
 
 /// The original receipt of a void.
@@ -38,10 +39,13 @@ pub struct PostVoid {
     /// Coupons for next time that came with it and are no longer valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub coupons: Vec<HandedCoupon>,
+    /// The receipt of which the voided one was a duplicate. Such a void moves no money, see [`crate::void_duplicate`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duplicate_of: Option<String>,
 }
 
 impl PostVoid {
-    fn of(receipt: &Receipt, reason: OverrideReason, ctx: &Context<'_>) -> PostVoid {
+    pub(crate) fn of(receipt: &Receipt, reason: OverrideReason, ctx: &Context<'_>) -> PostVoid {
         let coupons = receipt.detail.coupons_printed.iter();
         let coupons = coupons.map(crate::PrintedCoupon::handed);
         // If one of them was already used, that sale stays as it is.
@@ -54,6 +58,7 @@ impl PostVoid {
             reason,
             frees: receipt.used_once().collect(),
             coupons: coupons.filter(is_unused).collect(),
+            duplicate_of: None,
         }
     }
 
@@ -86,18 +91,30 @@ pub(crate) fn void(
         reason: reasoned(reason)?,
     };
     let (_, sold) = receipt_code::find(receipt, ctx)?;
-    may_be_voided(register, &sold, ctx)?;
+    may_be_voided(&drawer::day(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
     who.within(receipt.totals.total, |limits| limits.return_minor, ctx)?;
     let settings = ctx.reference.settings();
     if moves_cash(receipt) {
         drawer::is_theirs(register, who, &settings)?;
     }
+    let (mut events, after) = opened(register, receipt, PostVoid::of(receipt, reason, ctx), ctx)?;
+    events.extend(go_on(&after, who, ctx)?);
+    Ok(events)
+}
+
+/// The events of a void until its payment has begun, and the register after them.
+pub(crate) fn opened(
+    register: &Register,
+    receipt: &Receipt,
+    voids: PostVoid,
+    ctx: &Context<'_>,
+) -> Result<(Vec<Event>, Register), Refusal> {
     let cart = CartId {
         lane: ctx.lane,
         number: register.carts + 1,
     };
-    let voids = PostVoid::of(receipt, reason.clone(), ctx);
+    let reason = voids.reason.reason.clone();
     let mut events = vec![open_cart(register, None, Some(Box::new(voids)), ctx)];
     // A customer who was erased since has no balance to protect.
     let customer = receipt.customer.as_ref();
@@ -105,7 +122,7 @@ pub(crate) fn void(
     let lines = receipt.lines.iter().zip(&receipt.totals.lines);
     events.extend(lines.map(|(line, total)| Event::LineAdded {
         cart,
-        line: taken_back(&receipt.id, line, total, &reason.reason),
+        line: taken_back(&receipt.id, line, total, &reason),
     }));
     let mut after = register.clone();
     events.iter().for_each(|event| evolve(&mut after, event));
@@ -113,17 +130,17 @@ pub(crate) fn void(
     let began = Event::TenderStarted {
         cart,
         at: ctx.now,
-        due: price(open, ctx.book, ctx.now, settings.currency).total,
+        due: price(open, ctx.book, ctx.now, receipt.change.currency()).total,
         as_of: None,
     };
     evolve(&mut after, &began);
     events.push(began);
-    events.extend(go_on(&after, who, ctx)?);
-    Ok(events)
+    Ok((events, after))
 }
 
-fn may_be_voided(
-    register: &Register,
+/// Only receipts of this `day` can be.
+pub(crate) fn may_be_voided(
+    day: &BusinessDay,
     sold: &SoldReceipt,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
@@ -134,7 +151,7 @@ fn may_be_voided(
             by: by.clone(),
         });
     }
-    match why_not(register, sold, ctx) {
+    match why_not(day, sold, ctx) {
         None => Ok(()),
         Some(why) => Err(Refusal::NotVoidable {
             receipt: sold.name(),
@@ -143,7 +160,7 @@ fn may_be_voided(
     }
 }
 
-fn why_not(register: &Register, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
+fn why_not(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
     let receipt = &sold.receipt;
     let takes_back = |line: &Line| line.detail.returned.is_some() && !is_empties(line);
 
@@ -151,7 +168,7 @@ fn why_not(register: &Register, sold: &SoldReceipt, ctx: &Context<'_>) -> Option
         Some(Reason::OtherStores)
     } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(takes_back) {
         Some(Reason::TakesBack)
-    } else if receipt.day != drawer::day(register, ctx) {
+    } else if receipt.day != *day {
         Some(Reason::OfDay(receipt.day.0.clone()))
     } else if sold.returned_milli.values().any(|milli| *milli > 0) {
         Some(Reason::CameBack)
@@ -225,7 +242,7 @@ pub(crate) fn go_on(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> De
     })?;
     // It may have been open or suspended for a while.
     if cart.tenders.is_empty() {
-        may_be_voided(register, &sold, ctx)?;
+        may_be_voided(&drawer::day(register, ctx), &sold, ctx)?;
     }
     let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
         let tenders = handed_back(&sold.receipt, cart, ctx)?;
@@ -309,9 +326,12 @@ fn moves_cash(receipt: &Receipt) -> bool {
 }
 
 /// The other tenders of a receipt, negated. Change was part of the cash.
-fn handed_back(receipt: &Receipt, cart: &Cart, ctx: &Context<'_>) -> Result<Vec<Tender>, Refusal> {
-    let mut after = cart.clone();
-    let mut cash = receipt.change;
+pub(crate) fn handed_back(
+    receipt: &Receipt,
+    cart: &Cart,
+    ctx: &Context<'_>,
+) -> Result<Vec<Tender>, Refusal> {
+    let (mut after, mut cash) = (cart.clone(), receipt.change);
     for tender in receipt.tenders.iter().cloned() {
         let back = match tender {
             Tender::Card { .. } => continue,
@@ -372,8 +392,6 @@ fn handed_back(receipt: &Receipt, cart: &Cart, ctx: &Context<'_>) -> Result<Vec<
         after.tenders.push(back);
     }
     let mut tenders = after.tenders.split_off(cart.tenders.len());
-    if !cash.is_zero() {
-        tenders.push(Tender::Cash { amount: cash });
-    }
+    tenders.extend((!cash.is_zero()).then_some(Tender::Cash { amount: cash }));
     Ok(tenders)
 }

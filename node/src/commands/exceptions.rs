@@ -24,6 +24,9 @@ pub struct ExceptionsArgs {
     /// What was done about it, such as "written off".
     #[arg(long, requires = "settle")]
     decision: Option<String>,
+    /// Where head office's change of a record was held back: let it take effect.
+    #[arg(long, requires = "settle")]
+    take_published: bool,
     /// A manager's number.
     #[arg(long)]
     manager: Option<String>,
@@ -35,7 +38,8 @@ pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
     let (runtime, client) = (super::runtime()?, LaneClient::of_folder(&args.dir)?);
     if let Some(number) = args.settle {
         let pin = pin::read(args.pin.pin_file.as_deref())?;
-        let body = json!({ "manager": args.manager, "pin": pin, "decision": args.decision });
+        let body = json!({ "manager": args.manager, "pin": pin, "decision": args.decision,
+            "takes_published": args.take_published });
         let path = format!("/v1/exceptions/{number}/settle");
         runtime
             .block_on(client.post(&path, &body))
@@ -64,7 +68,7 @@ fn describe(exception: &Value) -> String {
     if let Ok(Settlement { by, at, decision }) =
         serde_json::from_value(exception["settled"].clone())
     {
-        let who = if by.starts_with("lane ") {
+        let who = if by.starts_with("lane ") || by == Settlement::BY_RULE {
             ""
         } else {
             "employee "

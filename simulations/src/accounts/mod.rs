@@ -68,11 +68,15 @@ impl Thing {
     /// The words by which an exception must name it.
     fn names(&self) -> Vec<String> {
         match self {
-            Thing::GiftCard(number)
-            | Thing::CreditNote(number)
-            | Thing::Voucher(number)
-            | Thing::Coupon(number)
-            | Thing::Basket(number) => vec![number.clone()],
+            // Never by all that it takes to spend them.
+            Thing::GiftCard(number) => {
+                let end = &number[number.len().saturating_sub(4)..];
+                vec![end.trim_start_matches('-').to_owned()]
+            }
+            Thing::CreditNote(number) => vec![sale::credit_note_label(number)],
+            Thing::Voucher(number) | Thing::Coupon(number) | Thing::Basket(number) => {
+                vec![number.clone()]
+            }
             Thing::Points(customer) | Thing::OnAccount(customer) => vec![customer.to_string()],
             Thing::Line((receipt, line)) => vec![receipt.clone(), line.to_string()],
             Thing::Offer(promotion, _) => vec![(*promotion).to_owned()],

@@ -30,6 +30,7 @@ fn is_unconfirmed(refusal: &Refusal) -> bool {
             | Refusal::CutOff { .. }
             | Refusal::RiskNeeded { .. }
             | Refusal::RiskLimit { .. }
+            | Refusal::CouponUnconfirmed { .. }
     )
 }
 

@@ -109,7 +109,7 @@ fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             strikes.iter().any(|strike| strike.what.contains("clock"))
                 || store.scenario.clocks.offset_ms_max > 120_000
         }
-        ExceptionKind::PriceConflict => struck("hq-publishes") && struck("new-prices"),
+        ExceptionKind::RecordConflict => struck("hq-publishes") && struck("new-prices"),
         // Nothing is delivered here, so only goods that came back twice are ever in stock.
         ExceptionKind::StockBelowZero => store.scenario.takes_risks,
         _ => false,

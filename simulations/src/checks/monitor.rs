@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::Check;
 use super::gone::applied as applied_of;
+use super::liveness::Stalls;
 use super::published::waits;
 use super::stamps::Stamps;
 use super::voters::Voters;
@@ -38,6 +39,7 @@ pub struct Monitor {
     looks: BTreeMap<(String, u32), Look>,
     stamps: Stamps,
     voters: Voters,
+    stalls: Stalls,
     /// The most that any lane had applied, at the looks of the last [`BEHIND_MAX`].
     applied: VecDeque<(Instant, u64)>,
 }
@@ -103,6 +105,7 @@ impl Monitor {
             self.look_at(store, slot, process);
         }
         self.voters.look(store);
+        self.stalls.look(store);
         for slot in store.slots() {
             if slot.process().is_none() {
                 let down = Sample {
@@ -232,7 +235,7 @@ impl Monitor {
         let promised = process
             .lane
             .read(|tables| StoreView::new(tables).hq_cursor());
-        let held = store.office.acknowledged();
+        let held = store.office.acknowledged(store.id);
         match promised {
             Ok(cursor) if cursor > held => {
                 let what = format!("head office is said to hold {cursor} entries, it holds {held}");

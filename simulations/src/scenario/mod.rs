@@ -51,6 +51,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("swarm"),
     scenario!("last-fifty"),
     scenario!("sold-out"),
+    scenario!("two-stores"),
     scenario!("leader-flaps"),
     scenario!("leader-killed"),
     scenario!("one-way-link"),
@@ -132,6 +133,9 @@ pub struct Scenario {
     /// Whether each seed switches off a random half of the faults and of the kinds of work.
     #[serde(default)]
     pub swarm: bool,
+    /// Whether there is a second store, and the only customers are those who spend one balance in both.
+    #[serde(default)]
+    pub second_store: bool,
     #[serde(default, rename = "customer")]
     pub customers: Vec<Spanned<CustomerPart>>,
     /// How long cashiers sell and faults happen.
@@ -495,6 +499,9 @@ impl fmt::Display for Scenario {
         }
         if self.limited_promotions {
             writeln!(f, "limited_promotions = true")?;
+        }
+        if self.second_store {
+            writeln!(f, "second_store = true")?;
         }
         if self.every_tender {
             writeln!(f, "every_tender = true")?;

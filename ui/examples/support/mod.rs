@@ -580,10 +580,11 @@ impl Inside {
                 None => Err(refused(Refusal::NoSale)),
             },
             Query::ReportX => Ok(QueryReply::Report("X report".to_owned())),
-            Query::Exceptions => Ok(QueryReply::Exceptions(vec![(
-                1,
-                "Gift card G-1 was overspent.".to_owned(),
-            )])),
+            Query::Exceptions => Ok(QueryReply::Exceptions(vec![api::OpenException {
+                number: 1,
+                about: "Gift card G-1 was overspent.".to_owned(),
+                holds_back: false,
+            }])),
             Query::Settle { .. } => Ok(QueryReply::Settled),
             Query::Print { receipt, .. } => match self.printer.is_some() {
                 true => {

@@ -547,7 +547,7 @@ fn pick_row(model: &mut Model, pick: Pick, quantity: Option<String>) {
         }
         Pick::Receipt(receipt) => await_answer(model, Query::Receipt { receipt }),
         Pick::Approve { id, about } => open_form(model, Purpose::Vouch { id, about }),
-        Pick::Settle { number, about } => open_form(model, Purpose::Settle { number, about }),
+        Pick::Settle(open) => open_form(model, Purpose::Settle(open)),
         Pick::Goods(query) => {
             close_panels(model);
             lists::open_list(model, ListOf::Goods, *query);

@@ -46,9 +46,9 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase),
         Ok(QueryReply::Why(found)) => fill_list(model, ticket, found, why),
         Ok(QueryReply::Exceptions(found)) => {
-            fill_list(model, ticket, found, |_, (number, about)| ListRow {
-                title: about.clone(),
-                pick: Pick::Settle { number, about },
+            fill_list(model, ticket, found, |_, open| ListRow {
+                title: open.about.clone(),
+                pick: Pick::Settle(open),
                 ..plain_row(String::new(), String::new())
             });
         }

@@ -297,7 +297,9 @@ fn about(c: &Canvas<'_>, form: &Form) -> Option<String> {
             let about = asked.map(|asked| asked.about.clone()).unwrap_or_default();
             Some(format!("{about}. {}", c.say("ask-approval-help")))
         }
-        Purpose::Vouch { about, .. } | Purpose::Settle { about, .. } => Some(about.clone()),
+        Purpose::Vouch { about, .. } | Purpose::Settle(api::OpenException { about, .. }) => {
+            Some(about.clone())
+        }
         Purpose::CloseWindow => Some(c.say("ask-close-window-help").to_owned()),
         Purpose::Quantity { line }
         | Purpose::QuantityReason { line, .. }

@@ -71,6 +71,7 @@ fn taken_back(events: &[Event]) -> Event {
 /// Has a receipt take back another one as a whole.
 fn void(receipt: &mut Receipt) {
     receipt.detail.voids = Some(Box::new(PostVoid {
+        duplicate_of: None,
         receipt: "1-000002".to_owned(),
         reason: OverrideReason {
             by: "102".into(),

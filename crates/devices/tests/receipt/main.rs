@@ -366,6 +366,7 @@ fn what_a_terminal_prints_is_on_the_receipt_and_signed_on_the_slip() {
 fn what_voids_a_receipt_says_so_and_is_signed() {
     let mut void = receipt(&[plain("Milk 1 l", "1.09")], &[], &["1.11"]);
     void.detail.voids = Some(Box::new(PostVoid {
+        duplicate_of: None,
         receipt: "1-000041".to_owned(),
         reason: OverrideReason {
             by: "102".into(),

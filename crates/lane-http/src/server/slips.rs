@@ -112,14 +112,18 @@ struct RightsReport {
     kinds: BTreeMap<RightKind, RightTotals>,
     /// How often a command at this lane has had to ask the store since the lane started.
     round_trips: u64,
+    /// How long commands have waited for all of them, in microseconds.
+    waited_us: u64,
 }
 
 async fn rights(State(local): Shared) -> Result<Json<RightsReport>, Failure> {
     let kinds = local
         .lane
         .read(|tables| StoreView::new(tables).right_totals());
+    let (round_trips, waited) = local.lane.round_trips();
     Ok(Json(RightsReport {
         kinds: kinds.map_err(unavailable)?,
-        round_trips: local.lane.round_trips(),
+        round_trips,
+        waited_us: u64::try_from(waited.as_micros()).unwrap_or(u64::MAX),
     }))
 }

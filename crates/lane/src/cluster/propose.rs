@@ -90,7 +90,7 @@ impl Proposer {
         let answer = tokio::select! {
             biased;
             answer = asked => answer,
-            () = self.led_by_another(&peer) => return Ok(None),
+            () = self.led_by_another(&peer), if !planted::is("dead-leader-awaited") => return Ok(None),
         };
         match answer {
             Ok(LaneResponse::Proposed(outcome)) => Ok(decode(&outcome)),

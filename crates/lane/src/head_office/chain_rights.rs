@@ -29,10 +29,11 @@ const REMEMBERED_MAX: usize = 100;
 
 #[derive(Default)]
 struct Memory {
-    has_other_stores: bool,
+    /// Not known before head office has answered.
+    has_other_stores: Option<bool>,
     is_reachable: bool,
-    /// What another store has or may have, oldest first.
-    elsewhere: VecDeque<Scarce>,
+    /// What was asked for, oldest first, and whether another store has it or may have.
+    known: VecDeque<(Scarce, bool)>,
 }
 
 pub struct ChainRights {
@@ -66,13 +67,20 @@ impl ChainRights {
     }
 
     pub fn is_elsewhere(&self, what: &Scarce) -> bool {
-        self.memory().elsewhere.contains(what)
+        self.memory().known.contains(&(what.clone(), true))
+    }
+
+    pub fn is_unconfirmed(&self, what: &Scarce) -> bool {
+        let memory = self.memory();
+        self.has_head_office()
+            && memory.has_other_stores != Some(false)
+            && !memory.known.contains(&(what.clone(), false))
     }
 
     fn note(&self, what: &Scarce, is_elsewhere: bool) {
-        let known = &mut self.memory().elsewhere;
-        known.retain(|other| other != what);
-        known.extend(is_elsewhere.then(|| what.clone()));
+        let known = &mut self.memory().known;
+        known.retain(|(other, _)| other != what);
+        known.push_back((what.clone(), is_elsewhere));
         known.drain(..known.len().saturating_sub(REMEMBERED_MAX));
     }
 
@@ -87,7 +95,7 @@ impl ChainRights {
         let answer = answer
             .inspect_err(|error| tracing::debug!(%error, "no word of other stores"))
             .ok()?;
-        memory.has_other_stores = answer.has_other_stores;
+        memory.has_other_stores = Some(answer.has_other_stores);
         Some(answer)
     }
 
@@ -95,7 +103,7 @@ impl ChainRights {
     pub async fn fetch(self: &Arc<Self>, what: Scarce, is_awaited: bool) {
         let (has_other_stores, is_reachable) = {
             let memory = self.memory();
-            (memory.has_other_stores, memory.is_reachable)
+            (memory.has_other_stores == Some(true), memory.is_reachable)
         };
         let asking = match &what {
             Scarce::Coupon(code) => providers::spawn(self.clone().keep(code.clone())),

@@ -81,7 +81,7 @@ impl Task {
         let book = books.at(pinned, store).map_err(|e| unreadable(&e))?;
         let newest = books.at(store.version(), store);
         let newest = newest.map_err(|e| unreadable(&e))?;
-        let shares = parts.sources.rights.wallet().shares();
+        let shares = parts.sources.rights.shares();
         let context = Context {
             reference: store,
             book: &book,

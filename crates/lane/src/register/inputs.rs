@@ -7,13 +7,15 @@ use catalog::{EmployeeId, Role};
 use sale::{
     ApprovalAsked, ApprovalOpen, Approver, CardAnswer, CardStored, Context, Event, Pin, Refusal,
     Register, Signing, Undecided, card_answered, card_charged, decide, events_of_refusal,
-    events_of_wrong_pin, prove, signing, vouch,
+    events_of_wrong_pin, prove, settled, signing, vouch,
 };
 
 pub enum Input {
     Command(CommandRequest),
     /// Another lane may have taken the open sale over.
     Surrender,
+    /// The store has found that a receipt of this lane is the second of its sale.
+    Duplicate(sale::Duplicate),
     /// The card terminal says what became of the question with this number.
     Card {
         number: u64,
@@ -65,6 +67,7 @@ impl Input {
             | Input::Charged { .. }
             | Input::Signing(_)
             | Input::Surrender
+            | Input::Duplicate(_)
             | Input::Prove { .. }
             | Input::Vouch { .. }
             | Input::Approved { .. } => None,
@@ -78,9 +81,14 @@ impl Input {
     ) -> Result<Vec<Event>, Undecided> {
         Ok(match self {
             Input::Command(request) => decide(register, &request.command, context)?,
-            Input::Card { number, answer } => card_answered(register, *number, answer, context)?,
+            Input::Card { number, answer } => {
+                settled(card_answered(register, *number, answer, context), context)?
+            }
             Input::Charged { stored, answer } => card_charged(register, stored, answer, context)?,
             Input::Surrender => sale::surrender(register, context),
+            Input::Duplicate(duplicate) => {
+                settled(sale::void_duplicate(register, duplicate, context), context)?
+            }
             Input::Signing(what) => signing(register, what.clone(), context.now),
             Input::Prove {
                 employee,
@@ -128,6 +136,7 @@ impl Input {
             | Input::Charged { .. }
             | Input::Signing(_)
             | Input::Surrender
+            | Input::Duplicate(_)
             | Input::Approved { .. } => Vec::new(),
         }
     }

@@ -43,7 +43,7 @@ impl Lane {
             let newest = books.at(store.version(), store)?;
             let wall_ms = shared.providers.clock.wall_ms();
             // Nothing is fetched for a question, so a lane that can ask the store counts on getting its rights.
-            let shares = shared.register.sources.rights.wallet().shares();
+            let shares = shared.register.sources.rights.shares();
             let rights = match is_cut_off(&shared.core.consensus.status().borrow()) {
                 true => Rights::of(&shares, true),
                 false => Rights::SOLE,

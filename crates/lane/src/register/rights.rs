@@ -1,13 +1,13 @@
 //! This lane's dealings with the store about what is scarce: it asks for shares, keeps them and returns them.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use consensus::RaftStatus;
 use ledger::{Entry, Fact, Grant, LaneId, Outcome, Proposal, StoreView, TableError, Wallet, Want};
 use providers::timeout;
-use sale::{Event, Lookups, Right, Scarce};
+use sale::{Event, Lookups, Right, Scarce, Share};
 
 use crate::register::RegisterHandle;
 use crate::register::inputs::Input;
@@ -20,6 +20,8 @@ const ENTRIES_MAX: usize = 64;
 const ENTRIES_BYTES_MAX: usize = 128 * 1024;
 /// The shortest time between two looks at the shares.
 const REVIEW_EVERY: Duration = Duration::from_millis(200);
+/// After this long without an entry, the last customer has their change and their receipt.
+const IDLE_FOR: Duration = Duration::from_secs(5);
 
 fn votes_alone(raft: &RaftStatus) -> bool {
     raft.voters.iter().eq([&raft.me]) && raft.failed.is_none()
@@ -39,7 +41,7 @@ pub fn is_cut_off(raft: &RaftStatus) -> bool {
 pub struct RightsClient {
     core: Core,
     wallet: Arc<Mutex<Wallet>>,
-    round_trips: Arc<AtomicU64>,
+    round_trips: Arc<Mutex<(u64, Duration)>>,
 }
 
 impl RightsClient {
@@ -54,6 +56,11 @@ impl RightsClient {
 
     pub fn wallet(&self) -> MutexGuard<'_, Wallet> {
         self.wallet.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// What this lane can spend now.
+    pub fn shares(&self) -> Vec<Share> {
+        self.wallet().shares(self.now_ms())
     }
 
     fn now_ms(&self) -> u64 {
@@ -74,10 +81,10 @@ impl RightsClient {
         if rights.is_empty() {
             return;
         }
-        self.round_trips.fetch_add(1, Ordering::Relaxed);
+        let began = self.core.clock.monotonic();
         let wants: Vec<Want> = rights
             .iter()
-            .map(|right| self.wallet().ask(right.clone()))
+            .map(|right| self.wallet().ask(right.clone(), self.now_ms()))
             .collect();
         let claim = providers::spawn(self.clone().claim(wants));
         // The only voter waits for nothing but its own disk.
@@ -111,6 +118,12 @@ impl RightsClient {
         {
             planted::sometimes!("a command stops waiting for a right");
         }
+        let (count, waited) = &mut *self
+            .round_trips
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        *count += 1;
+        *waited += self.core.clock.monotonic() - began;
     }
 
     async fn claim(self, wants: Vec<Want>) -> Option<(u64, Vec<Grant>)> {
@@ -194,6 +207,28 @@ impl RightsClient {
         }
     }
 
+    /// Voids this lane's duplicate receipts, when its register has been idle for a while.
+    pub async fn void_duplicates(self, register: RegisterHandle) {
+        loop {
+            let before = register.state.borrow().seq;
+            self.core.clock.sleep(IDLE_FOR).await;
+            if register.state.borrow().seq != before
+                || !self.core.consensus.status().borrow().has_quorum
+            {
+                continue;
+            }
+            let found = self
+                .core
+                .state
+                .read(|tables| StoreView::new(tables).duplicates(self.core.identity.lane));
+            for duplicate in found.into_iter().flatten().flat_map(BTreeMap::into_values) {
+                if let Err(problem) = register.decided(Input::Duplicate(duplicate)).await {
+                    tracing::debug!(?problem, "a duplicate receipt was not voided yet");
+                }
+            }
+        }
+    }
+
     async fn review(&self, register: &RegisterHandle) -> Result<(), LaneError> {
         let (lane, state) = (self.core.identity.lane, register.state.borrow().clone());
         if state.stopped.is_some() {
@@ -217,7 +252,7 @@ impl RightsClient {
             Ok::<_, TableError>((
                 taker.flatten().is_some(),
                 wallet.review(&store, lane, self.now_ms())?,
-                wallet.top_ups(&store)?,
+                wallet.top_ups(&store, self.now_ms())?,
             ))
         })??;
         if !wants.is_empty() {
@@ -247,13 +282,9 @@ impl RightsClient {
 }
 
 impl crate::Lane {
-    /// How often a command has had to ask the store for a right since this process started.
-    pub fn round_trips(&self) -> u64 {
-        self.shared
-            .register
-            .sources
-            .rights
-            .round_trips
-            .load(Ordering::Relaxed)
+    /// How often commands have had to ask the store for a right since this process started, and how long they waited.
+    pub fn round_trips(&self) -> (u64, Duration) {
+        let counted = &self.shared.register.sources.rights.round_trips;
+        *counted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::join_all;
-use ledger::{LaneId, LaneRecord, Proposal, Seq, StoreView, TableError};
+use ledger::{Holder, LaneId, LaneRecord, Proposal, Seq, StoreView, TableError, fence_ms};
 use providers::{PeerId, StreamClass};
+use sale::ShareId;
 use wire::{LaneRequest, LaneResponse};
 
 use crate::{Core, LaneError};
@@ -86,10 +87,13 @@ pub async fn report(core: Core) {
     }
 }
 
-/// `away` has the end of each absent lane's journal, and since when that has not moved.
+/// The end of a lane's journal and its newest share.
+type LastHeard = (Seq, Option<ShareId>);
+
+/// `away` has what was last heard of each absent lane, and since when.
 fn overdue(
     core: &Core,
-    away: &mut BTreeMap<LaneId, (Seq, Duration)>,
+    away: &mut BTreeMap<LaneId, (LastHeard, Duration)>,
 ) -> Result<Vec<Proposal>, LaneError> {
     let now = core.clock.monotonic();
     let before = std::mem::take(away);
@@ -101,13 +105,29 @@ fn overdue(
             if lane == core.identity.lane || core.reaches(&record) {
                 continue;
             }
+            let (mut newest, mut fence) = (None, AWAY_FOR);
+            for escrow in store.escrows()? {
+                for holder in escrow.parts.keys() {
+                    if let Holder::Share(of, id) = holder
+                        && *of == lane
+                    {
+                        newest = newest.max(Some(*id));
+                        fence = fence.max(Duration::from_millis(fence_ms(escrow.what.kind())));
+                    }
+                }
+            }
             let since = before
                 .get(&lane)
-                .filter(|(seq, _)| *seq == next_seq)
+                .filter(|(heard, _)| *heard == (next_seq, newest))
                 .map_or(now, |(_, since)| *since);
-            away.insert(lane, (next_seq, since));
-            if now - since >= AWAY_FOR && !store.stranded(&record)?.is_empty() {
-                reports.push(Proposal::Away { lane, next_seq });
+            away.insert(lane, ((next_seq, newest), since));
+            let is_fenced = now - since >= fence;
+            if now - since >= AWAY_FOR && !store.stranded(&record, is_fenced)?.is_empty() {
+                reports.push(Proposal::Away {
+                    lane,
+                    next_seq,
+                    is_fenced,
+                });
             }
         }
         Ok::<_, TableError>(reports)

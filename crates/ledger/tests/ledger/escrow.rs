@@ -1,7 +1,7 @@
 //! Shares, as the store grants them and writes them off.
 
 use catalog::RightKind;
-use ledger::{ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, Want};
+use ledger::{ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, Wallet, Want, fence_ms};
 use sale::{Right, Scarce, Share, ShareId, Shortage};
 
 use crate::customers::fact;
@@ -67,11 +67,13 @@ fn shares_of_a_lane_that_stays_away_are_freed_by_a_manager_and_by_nothing_else()
         shares: vec![id(1)],
     })];
     shop.apply(&Proposal::Ingest { entries });
-    for _ in 0..2 {
+    for (is_fenced, told) in [(false, 0), (true, 1), (true, 1)] {
         shop.apply(&Proposal::Away {
             lane: lane('b'),
             next_seq: 1,
+            is_fenced,
         });
+        assert_eq!(shop.exceptions().len(), told);
     }
     assert_eq!(shop.exceptions(), [(ExceptionKind::RightsStranded, None)]);
     assert_eq!(
@@ -87,10 +89,39 @@ fn shares_of_a_lane_that_stays_away_are_freed_by_a_manager_and_by_nothing_else()
     shop.apply(&Proposal::Settle {
         number: 1,
         settlement,
+        takes_published: false,
     });
     assert_eq!(claim(&mut shop, 'a', 2, offer(), (1, 0)).units, 1);
     let totals = shop.view().right_totals().unwrap()[&RightKind::Offer];
     assert_eq!((totals.granted, totals.held, totals.reclaimed), (51, 1, 50));
+}
+
+#[test]
+fn a_holder_stops_before_the_fence_however_late_its_grant_and_however_clocks_drift() {
+    for what in [offer(), Scarce::GiftCard("G".to_owned())] {
+        // The leader's clock is 5% fast and the holder's 5% slow.
+        let fence_at_holder_ms = fence_ms(what.kind()) * 95 / 105;
+        for answered_ms in [0, fence_at_holder_ms - 1] {
+            let mut wallet = Wallet::new(1);
+            let want = wallet.ask(
+                Right {
+                    what: what.clone(),
+                    units: 5,
+                },
+                0,
+            );
+            wallet.answered(
+                &want,
+                Some(&Grant {
+                    units: 5,
+                    shortage: None,
+                }),
+                answered_ms,
+            );
+            assert_eq!(wallet.shares(fence_at_holder_ms - 1).len(), 1);
+            assert_eq!(wallet.shares(fence_at_holder_ms), []);
+        }
+    }
 }
 
 #[test]

@@ -100,6 +100,7 @@ fn all_commands() -> Vec<Proposal> {
         },
         Proposal::Settle {
             number: 3,
+            takes_published: true,
             settlement: ledger::Settlement {
                 by: by(),
                 at: sale::LocalTime {
@@ -143,6 +144,7 @@ fn commands_about_rights() -> [Proposal; 3] {
         Proposal::Away {
             lane: lane('b'),
             next_seq: 301,
+            is_fenced: true,
         },
         Proposal::Transfer {
             take: transfers(),

@@ -1,7 +1,7 @@
 //! What head office publishes: taken once and in order, whatever is proposed how often; and what of it a
 //! store cannot use is before a person.
 
-use catalog::{BookVersion, ItemId, Record, Reference};
+use catalog::{BookVersion, ConflictRule, ItemId, Record, RecordKind, Reference};
 use ledger::{ExceptionKind, Outcome, PUBLICATIONS_KEPT, Proposal, TakenPublication, stored_hash};
 use money::{Currency, Money};
 
@@ -99,4 +99,150 @@ fn a_store_remembers_so_many_publications_and_no_more() {
     assert_eq!(published.last, all);
     let kept = published.recent.iter().map(|taken| taken.number);
     assert!(kept.eq(4..=all));
+}
+
+fn changed_at(shop: &mut Shop, at_ms: u64, records: Vec<Record>) {
+    shop.apply(&Proposal::Reference {
+        author: "101".to_owned(),
+        at_ms,
+        records,
+    });
+}
+
+fn published_at(shop: &mut Shop, at_ms: u64, records: Vec<Record>) {
+    let after = shop.view().published().unwrap().last;
+    let (number, author, left_out) = (after + 1, String::new(), Vec::new());
+    shop.apply(&Proposal::Publish {
+        number,
+        after,
+        at_ms,
+        author,
+        records,
+        left_out,
+    });
+}
+
+fn takes_published(shop: &mut Shop) -> Outcome {
+    let settlement = ledger::Settlement {
+        by: "101".to_owned(),
+        at: crate::shop::at(),
+        decision: "theirs".to_owned(),
+    };
+    shop.apply(&Proposal::Settle {
+        number: 1,
+        settlement,
+        takes_published: true,
+    })
+}
+
+fn with_rule(kind: RecordKind, rule: ConflictRule) -> Shop {
+    let mut shop = Shop::with_lanes("a");
+    let conflicts = [(kind, rule)].into();
+    shop.change(vec![Record::Settings(catalog::Settings {
+        conflicts,
+        ..Default::default()
+    })]);
+    shop
+}
+
+/// Version `n` of a record of some kinds, and which version a shop has.
+type Versioned = (RecordKind, fn(i64) -> Record, fn(&Shop) -> String);
+
+const KINDS: [Versioned; 4] = [
+    (RecordKind::Prices, milk, |shop| {
+        price(shop, "milk").unwrap().to_string()
+    }),
+    (
+        RecordKind::Promotions,
+        |n| Record::Promotions(n.to_string()),
+        |shop| {
+            shop.view()
+                .promotions_at(shop.view().version())
+                .unwrap()
+                .unwrap()
+        },
+    ),
+    (
+        RecordKind::Employees,
+        |n| {
+            Record::Employee(catalog::Employee {
+                name: n.to_string(),
+                ..crate::shop::employee("7")
+            })
+        },
+        |shop| shop.view().employee(&"7".into()).unwrap().name,
+    ),
+    (
+        RecordKind::Customers,
+        |n| {
+            Record::Customer(catalog::Customer {
+                name: n.to_string(),
+                ..catalog::Customer::new("7".into())
+            })
+        },
+        |shop| shop.view().customer(&"7".into()).unwrap().name,
+    ),
+];
+
+#[test]
+fn each_kind_of_record_follows_its_rule() {
+    use ConflictRule::*;
+    // The store makes version 1 at the time 100, and head office version 2 before or after that.
+    let cases = [
+        // rule, when head office, which version stands, exceptions, open ones
+        (HeadOffice, 50, "2", 1, 1),
+        (HeadOffice, 150, "2", 0, 0),
+        (Newest, 50, "1", 1, 1),
+        (Newest, 150, "2", 0, 0),
+        (Store, 50, "1", 1, 0),
+        (Store, 150, "1", 1, 0),
+        (Ask, 50, "1", 1, 1),
+        (Ask, 150, "1", 1, 1),
+    ];
+    for (kind, record, version) in KINDS {
+        for (rule, at_ms, stands, told, open) in cases {
+            let mut shop = with_rule(kind, rule);
+            changed_at(&mut shop, 100, vec![record(1)]);
+            published_at(&mut shop, at_ms, vec![record(2)]);
+            let found = (
+                version(&shop),
+                shop.exceptions().len(),
+                shop.view().open_exceptions().unwrap(),
+            );
+            assert_eq!(
+                found,
+                (stands.to_owned(), told, open),
+                "{kind:?} {rule:?} {at_ms}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_manager_takes_what_was_held_back_unless_it_has_changed_again() {
+    for (kind, record, version) in KINDS {
+        let mut shop = with_rule(kind, ConflictRule::Ask);
+        changed_at(&mut shop, 100, vec![record(1)]);
+        published_at(&mut shop, 150, vec![record(2)]);
+        let mut changed_again = shop.clone();
+        changed_at(&mut changed_again, 200, vec![record(9)]);
+        assert!(matches!(
+            takes_published(&mut changed_again),
+            Outcome::Refused { .. }
+        ));
+        assert_eq!(version(&changed_again), "9");
+
+        assert_eq!(
+            [takes_published(&mut shop), takes_published(&mut shop)],
+            [Outcome::Done, Outcome::Done]
+        );
+        assert_eq!(version(&shop), "2", "{kind:?}");
+        // Now it is head office's, and its next change asks nobody.
+        published_at(&mut shop, 250, vec![record(3)]);
+        assert_eq!(
+            (version(&shop).as_str(), shop.exceptions().len()),
+            ("3", 1),
+            "{kind:?}"
+        );
+    }
 }

@@ -92,7 +92,7 @@ fn this_history_gives_this_state() {
     for command in history() {
         shop.apply(&command);
     }
-    expect!["a1a2cfa2ddbf836da37a510efe682829d1ccddab66fc23552a8dab90e0b309dd"]
+    expect!["c133f1bf8af36f4b63d4b8314e7aa9cf1fee6ece853a3628dc245df18ced80e5"]
         .assert_eq(&stored_hash(&shop.tables).unwrap().to_string());
 }
 

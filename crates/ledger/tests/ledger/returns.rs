@@ -188,7 +188,10 @@ fn gift_cards_are_loaded_and_spent() {
     let expected = [(ExceptionKind::CreditOverspent, Some((lane('a'), 3)))];
     assert_eq!(shop.exceptions(), expected);
     let told = shop.view().exception_list().unwrap()[0].message.to_string();
-    assert!(told.starts_with("Gift card G-1 was spent"), "{told}");
+    assert!(
+        told.starts_with("Gift card …G-1 was overspent by 0.01"),
+        "{told}"
+    );
 }
 
 fn refunded(id: &str, tender: u32, minor: i64) -> Receipt {

@@ -70,6 +70,7 @@ pub fn scarce_things() -> Vec<sale::Scarce> {
             serial: text("SN-1"),
         },
         Scarce::Stock("tv".into()),
+        Scarce::OfflineCards,
         Scarce::Slip(text("S1-1")),
         Scarce::OpenSale {
             lane: lane('b'),
@@ -488,6 +489,7 @@ fn full_cart(phase: CartPhase) -> Cart {
 
 fn voids() -> PostVoid {
     PostVoid {
+        duplicate_of: Some("2-000007".to_owned()),
         receipt: "1-000001".to_owned(),
         reason: reason("the wrong customer"),
         frees: vec!["SPRING:7".to_owned()],

@@ -50,6 +50,7 @@ pub fn void() -> Receipt {
     void.totals.total = usd(-198);
     void.tenders = vec![voucher(-198)];
     void.detail.voids = Some(Box::new(PostVoid {
+        duplicate_of: None,
         receipt: "1-000001".to_owned(),
         reason: OverrideReason {
             by: "102".into(),

@@ -4,6 +4,7 @@ mod approvals;
 mod attempts;
 mod commands;
 mod day;
+mod duplicates;
 mod field;
 mod goods;
 mod languages;

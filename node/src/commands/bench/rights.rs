@@ -45,7 +45,8 @@ pub struct BenchRightsArgs {
 
 pub async fn run(args: &BenchRightsArgs) -> anyhow::Result<Report> {
     say("spending from a share");
-    let mut figures = Vec::from(local_spends()?);
+    let mut figures = vec![local_spends()?];
+    figures.extend(limited_scans()?);
     let folder = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
@@ -74,15 +75,9 @@ fn offer(item: &str, limit: u32) -> String {
     )
 }
 
-/// The same scan of a limited item at a register that competes with nobody, and at one that draws on its share.
-fn local_spends() -> anyhow::Result<[Figure; 3]> {
-    let shelf = Shelf::of(&[], 1);
-    let item = shelf.items.keys().next().context("the shelf has an item")?;
-    let (book, scan) = (
-        compiled(&offer(&item.0, SPENDS))?,
-        scan(&[shelf.code_of(item)?], 0),
-    );
-    let (start, mut wallet) = (Till::open(&shelf, &book)?, Wallet::new(1));
+/// A wallet with a share of all of the offer, and the right to one unit of it.
+fn full_wallet() -> (Wallet, Right) {
+    let mut wallet = Wallet::new(1);
     let what = Scarce::Offer {
         promotion: OFFER.to_owned(),
         day: None,
@@ -90,7 +85,7 @@ fn local_spends() -> anyhow::Result<[Figure; 3]> {
         limit: SPENDS,
     };
     let units = SPENDS.into();
-    let want = wallet.ask(Right { what, units });
+    let want = wallet.ask(Right { what, units }, 0);
     wallet.answered(
         &want,
         Some(&Grant {
@@ -99,13 +94,44 @@ fn local_spends() -> anyhow::Result<[Figure; 3]> {
         }),
         0,
     );
+    (
+        wallet,
+        Right {
+            units: 1,
+            ..want.share.right
+        },
+    )
+}
+
+/// What a lane does to spend a right that it has, before it writes that down.
+fn local_spends() -> anyhow::Result<Figure> {
+    let ((mut wallet, right), mut times) = (full_wallet(), Vec::new());
+    for _ in 0..SPENDS {
+        let began = Instant::now();
+        let (drawn, _) = Rights::of(&wallet.shares(0), false).draw(&right);
+        wallet.spend(&drawn, 0);
+        times.push(began.elapsed().as_secs_f64() * 1e6);
+    }
+    ensure!(wallet.shares(0).is_empty(), "the share was not spent");
+    Ok(Figure::of("local spend from a share", "µs", times, None))
+}
+
+/// The same scan of a limited item at a register that competes with nobody, and at one that draws on its share.
+fn limited_scans() -> anyhow::Result<[Figure; 3]> {
+    let shelf = Shelf::of(&[], 1);
+    let item = shelf.items.keys().next().context("the shelf has an item")?;
+    let (book, scan) = (
+        compiled(&offer(&item.0, SPENDS))?,
+        scan(&[shelf.code_of(item)?], 0),
+    );
+    let (start, (mut wallet, _)) = (Till::open(&shelf, &book)?, full_wallet());
     let (mut sole, mut shared) = (Vec::new(), Vec::new());
     for _ in 0..SPENDS {
         let (mut one, mut other, began) = (start.clone(), start.clone(), Instant::now());
         one.submit_with(&scan, Rights::SOLE)?;
         sole.push(began.elapsed().as_secs_f64() * 1e6);
         let began = Instant::now();
-        for event in other.submit_with(&scan, Rights::of(&wallet.shares(), false))? {
+        for event in other.submit_with(&scan, Rights::of(&wallet.shares(0), false))? {
             if let Event::RightsHeld { drawn, .. } = event {
                 wallet.spend(&drawn, 0);
             }
@@ -113,7 +139,7 @@ fn local_spends() -> anyhow::Result<[Figure; 3]> {
         shared.push(began.elapsed().as_secs_f64() * 1e6);
     }
     ensure!(
-        wallet.shares().is_empty(),
+        wallet.shares(0).is_empty(),
         "not every scan drew on the share"
     );
     let beyond = shared
@@ -131,7 +157,12 @@ fn local_spends() -> anyhow::Result<[Figure; 3]> {
     Ok([
         sole,
         shared,
-        Figure::of("local spend: the difference", "µs", beyond, None),
+        Figure::of(
+            "the difference: one more pricing, and the spend",
+            "µs",
+            beyond,
+            None,
+        ),
     ])
 }
 
@@ -142,17 +173,20 @@ async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration
     Ok(began.elapsed())
 }
 
-async fn round_trips(client: &LaneClient) -> anyhow::Result<u64> {
+async fn counted(client: &LaneClient, what: &str) -> anyhow::Result<u64> {
     let rights = client.json("/v1/rights").await?;
-    rights["round_trips"]
-        .as_u64()
-        .context("the lane counts round trips")
+    rights[what].as_u64().context("the lane counts round trips")
 }
 
 /// A cent in cash and a cent from a gift card, by turns.
-async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Figure; 2]> {
+async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Figure; 3]> {
     let (items, cent) = (sample_codes(), || Some("0.01".to_owned()));
-    let (mut cash, mut cards, before) = (Vec::new(), Vec::new(), round_trips(client).await?);
+    let (mut cash, mut cards, before) = (
+        Vec::new(),
+        Vec::new(),
+        counted(client, "round_trips").await?,
+    );
+    let mut waits = Vec::new();
     for n in 0..count {
         let number = format!("BENCH-{n}");
         let (code, serial) = (GIFT_CARD.to_owned(), Some(number.clone()));
@@ -174,24 +208,19 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Figure; 2]> 
         }
         let seq = client.status().await?.journal_seq;
         client.shared(seq).await?;
-        let with = PayWith::GiftCard { number };
-        cards.push(
-            timed(
-                client,
-                Command::Tender {
-                    with,
-                    amount: cent(),
-                },
-            )
-            .await?,
-        );
+        let (with, amount) = (PayWith::GiftCard { number }, cent());
+        let waited_us = counted(client, "waited_us").await?;
+        cards.push(timed(client, Command::Tender { with, amount }).await?);
+        waits.push(Duration::from_micros(
+            counted(client, "waited_us").await? - waited_us,
+        ));
         let seq = client.status().await?.journal_seq;
         client.shared(seq).await?;
         cash.push(timed(client, Command::TenderCash { amount: cent() }).await?);
         done(client, CASH).await?;
     }
     ensure!(
-        round_trips(client).await? - before >= count.into(),
+        counted(client, "round_trips").await? - before >= count.into(),
         "not every card was granted by the store"
     );
     let cash = Figure::times("tender in cash, over HTTP", &cash, None);
@@ -200,7 +229,8 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Figure; 2]> 
         &cards,
         Some(cash.p50),
     );
-    Ok([cash, cards])
+    let grant = Figure::times("of that, the grant", &waits, Some(cash.p50));
+    Ok([cash, cards, grant])
 }
 
 async fn rush(lanes: &[LaneProcess], args: &BenchRightsArgs) -> anyhow::Result<[Figure; 4]> {
@@ -222,7 +252,8 @@ async fn rush(lanes: &[LaneProcess], args: &BenchRightsArgs) -> anyhow::Result<[
     let selling = (0..)
         .zip(lanes)
         .map(|(place, LaneProcess { client, .. })| async move {
-            let (before, mut scans, mut given) = (round_trips(client).await?, Vec::new(), 0);
+            let (before, mut scans, mut given) =
+                (counted(client, "round_trips").await?, Vec::new(), 0);
             for sale in 0..args.sales {
                 tokio::time::sleep_until(
                     began + Duration::from_secs(1) * (sale * args.lanes + place) / args.rate,
@@ -242,7 +273,7 @@ async fn rush(lanes: &[LaneProcess], args: &BenchRightsArgs) -> anyhow::Result<[
                     }
                 }
             }
-            anyhow::Ok((round_trips(client).await? - before, given, scans))
+            anyhow::Ok((counted(client, "round_trips").await? - before, given, scans))
         });
     let sold = try_join_all(selling).await?;
     let rate = f64::from(limit) / began.elapsed().as_secs_f64();

@@ -1,0 +1,128 @@
+//! Second receipts of a sale that was taken over. Each waits for its lane to void it ([`sale::void_duplicate`]), unless a
+//! manager settles its exception first.
+
+use std::collections::BTreeMap;
+
+use i18n::exception;
+use sale::{Duplicate, LaneId, Receipt, Tender, credit_note_label};
+
+use crate::apply::Rules;
+use crate::store::row;
+use crate::{Entry, ExceptionKind, ExceptionRecord, StoreView, Table, TableError};
+
+fn key(lane: LaneId) -> Vec<u8> {
+    [b"duplicates/".as_slice(), &lane.0].concat()
+}
+
+impl StoreView<'_> {
+    /// The duplicates that a lane has yet to void, by the numbers of their exceptions.
+    pub fn duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, Duplicate>, TableError> {
+        let all: BTreeMap<u64, Duplicate> =
+            row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default();
+        let mut waiting = BTreeMap::new();
+        for (number, duplicate) in all {
+            if self.is_open(number)? {
+                waiting.insert(number, duplicate);
+            }
+        }
+        Ok(waiting)
+    }
+}
+
+fn is_same(one: &Tender, other: &Tender) -> bool {
+    match (one, other) {
+        (Tender::Card { card: one, .. }, Tender::Card { card: other, .. }) => {
+            one.approval.transaction == other.approval.transaction
+        }
+        _ => one == other,
+    }
+}
+
+/// Removes a tender from a list; answers whether it was there.
+fn take(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
+    let place = tenders.iter().position(|other| is_same(other, tender));
+    place.map(|place| tenders.remove(place)).is_some()
+}
+
+impl Rules<'_, '_> {
+    /// `inherited` are the tenders that went from one of the two lanes to the other.
+    pub(crate) fn duplicate(
+        &mut self,
+        entry: &Entry,
+        (first, second): (String, &Receipt),
+        mut inherited: Vec<Tender>,
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let mut earlier = store
+            .sold_receipt(&first, None)?
+            .map(|sold| sold.receipt.tenders)
+            .unwrap_or_default();
+        let twice = exception::FinishedTwice {
+            first: &first,
+            second: &second.id,
+            total: second.totals.total,
+            lane: self.lane_number(entry.lane)?,
+        };
+        let (mut message, mut posted_twice) = (twice.note(), Vec::new());
+        for (number, tender) in (1..).zip(&second.tenders) {
+            // A card's answer may have come after the take-over.
+            if (matches!(tender, Tender::Card { .. }) || take(&mut inherited, tender))
+                && take(&mut earlier, tender)
+            {
+                posted_twice.push(number);
+                message = message.and(
+                    exception::PostedTwice {
+                        amount: tender.amount(),
+                    }
+                    .note(),
+                );
+            }
+        }
+        let mut waiting = store.duplicates(entry.lane)?;
+        self.exception(ExceptionKind::FinishedTwice, Some(entry), message)?;
+        let duplicate = Duplicate {
+            receipt: second.id.clone(),
+            first,
+            posted_twice,
+        };
+        waiting.insert(StoreView::new(self.tables).exceptions()?, duplicate);
+        self.put(Table::Meta, &key(entry.lane), &waiting)
+    }
+
+    /// Adds to the exception what was done.
+    pub(crate) fn duplicate_voided(
+        &mut self,
+        lane: LaneId,
+        void: &Receipt,
+    ) -> Result<(), TableError> {
+        let mut waiting = StoreView::new(self.tables).duplicates(lane)?;
+        let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
+        let number = waiting
+            .iter()
+            .find(|(_, one)| Some(&one.receipt) == voided)
+            .map(|(number, _)| *number);
+        let Some(number) = number else {
+            return Ok(());
+        };
+        waiting.remove(&number);
+        self.put(Table::Meta, &key(lane), &waiting)?;
+        let Some(mut record) =
+            row::<ExceptionRecord>(self.tables, Table::Exception, &number.to_be_bytes())?
+        else {
+            return Ok(());
+        };
+        record.message = record
+            .message
+            .and(exception::DuplicateVoided { receipt: &void.id }.note());
+        for tender in &void.tenders {
+            if let Tender::StoreCredit { number, amount } = tender {
+                let credited = exception::Credited {
+                    number: credit_note_label(number),
+                    amount: -*amount,
+                };
+                record.message = record.message.and(credited.note());
+            }
+        }
+        self.put(Table::Exception, &number.to_be_bytes(), &record)
+    }
+}

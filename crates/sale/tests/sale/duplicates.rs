@@ -1,0 +1,71 @@
+//! The second receipt of a sale is voided without any money moving.
+
+use sale::{Duplicate, Event, Refusal, Tender, void_duplicate};
+
+use crate::shop::Lane;
+
+fn second(posted_twice: &[u32]) -> Duplicate {
+    Duplicate {
+        receipt: "3-000001".to_owned(),
+        first: "1-000007".to_owned(),
+        posted_twice: posted_twice.to_vec(),
+    }
+}
+
+#[test]
+fn what_was_paid_once_comes_off_the_books_and_the_rest_is_credited() {
+    // The book costs 10.70.
+    let cases: [(&str, &[u32], i64); 5] = [
+        ("with card / terminal approves", &[1], 0),
+        ("with card / terminal approves", &[], 1070),
+        ("cash 4 / cash 20", &[1], 670),
+        ("with card 4 / terminal approves / cash", &[1], 670),
+        (
+            "cash 1 / with cheque 77 4 / with card / terminal approves",
+            &[1, 2, 3],
+            0,
+        ),
+    ];
+    for (paid, posted_twice, credited) in cases {
+        let mut lane = Lane::after(&format!("in 103 1111 / drawer 100 / scan book / {paid}"));
+        let drawer = lane.register.drawer.clone();
+        let events =
+            void_duplicate(&lane.register, &second(posted_twice), &lane.context()).unwrap();
+        let moves_money =
+            |event: &Event| matches!(event, Event::Tendered { .. } | Event::CardAsked { .. });
+        assert!(!events.iter().any(moves_money), "{paid}");
+        lane.keep(events);
+        let (register, report) = (&lane.register, &lane.register.period);
+        assert_eq!(register.drawer, drawer, "{paid}");
+        assert_eq!(
+            (report.receipts.amount, Some(report.cash())),
+            (0, drawer.map(|drawer| drawer.cash_minor)),
+            "{paid}"
+        );
+        let tenders = register.last_receipt.as_ref().unwrap().tenders.iter();
+        let notes = tenders.filter(|tender| matches!(tender, Tender::StoreCredit { .. }));
+        assert_eq!(
+            notes.map(|note| -note.amount().minor()).sum::<i64>(),
+            credited,
+            "{paid}"
+        );
+        let again = void_duplicate(register, &second(posted_twice), &lane.context());
+        assert!(
+            matches!(again, Err(Refusal::ReceiptVoided { .. })),
+            "{paid}"
+        );
+    }
+}
+
+#[test]
+fn it_waits_for_an_open_sale_and_leaves_returned_goods_to_a_person() {
+    let after = |more: &str| {
+        let lane = Lane::after(&format!("in 103 1111 / scan book / cash / {more}"));
+        void_duplicate(&lane.register, &second(&[]), &lane.context())
+    };
+    assert_eq!(after("scan book"), Err(Refusal::SaleOpen));
+    assert!(matches!(
+        after("return 3-000001 1 / cash"),
+        Err(Refusal::NotVoidable { .. })
+    ));
+}
