@@ -82,6 +82,10 @@ impl Alone {
         }
     }
 
+    fn is_of(&self, promotion: usize) -> bool {
+        self.offs().iter().any(|(given, _)| *given == promotion)
+    }
+
     fn sum(&self) -> i64 {
         self.offs().iter().map(|(_, off)| off).sum()
     }

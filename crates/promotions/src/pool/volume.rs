@@ -3,10 +3,14 @@
 //! The pool is first solved as if every unit counted. That is an upper bound, and nearly always the answer.
 //! If a discount ends up with too few units, only the cells connected to it are solved again, by branch and
 //! bound: it either drops a step or is made to take enough units.
+//!
+//! A unit that is made to take a discount costs at least what it gets less than alone, whatever set it was in. So the
+//! cheapest units in no set give a good first answer, and only units that cost less than that one loses are searched.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::plan::PlannedSet;
 use super::{
     Alone, Asked, Choice, Choices, Members, Plan, best_alone, combined_in, kinds, reached,
     set_offers, unit_off,
@@ -32,6 +36,8 @@ pub(super) struct Volume<'a> {
     /// The steps that are still possible; the last is the current one.
     steps: &'a [(u32, Reward)],
     cells: Vec<usize>,
+    /// Those of them that can have it in a better answer than the first, each with what a unit loses by it, least first.
+    near: Vec<(i64, usize)>,
     /// Whether it has no limit and adds up with nothing.
     plain: bool,
     claim: Claim,
@@ -63,6 +69,21 @@ impl Volume<'_> {
     fn units(&self, state: &State<'_>) -> i64 {
         self.cells.iter().map(|cell| state.cells[*cell].count).sum()
     }
+
+    /// Whether its units can be picked one by one.
+    fn is_picked(&self) -> bool {
+        self.plain && self.needed() <= PICKED_MAX
+    }
+
+    /// The least that it loses to have enough units; `None` if too few are near.
+    fn least_loss(&self, state: &State<'_>) -> Option<i64> {
+        let (mut missing, mut sum) = (self.needed(), 0);
+        for (loss, cell) in &self.near {
+            let taken = missing.min(state.cells[*cell].count);
+            (missing, sum) = (missing - taken, sum + loss * taken);
+        }
+        (missing == 0).then_some(sum)
+    }
 }
 
 /// What stays the same while a pool is solved.
@@ -93,6 +114,7 @@ impl Pool<'_> {
                 entrant: at,
                 steps,
                 cells: (0..self.state.cells.len()).filter(counts).collect(),
+                near: Vec::new(),
                 plain: entrant.glance.one_act
                     && !entrant.is_limited()
                     && combined_in(self.book, entrant.compiled).is_none(),
@@ -147,28 +169,87 @@ impl Pool<'_> {
         best_alone(self.book, self.state, asked, &choices.of(cell).alone, cell)
     }
 
-    /// Whether a plan gives the discount but leaves it too few units.
-    fn is_short(&self, asked: &Asked<'_>, plan: &Plan, volume: &Volume<'_>) -> bool {
+    /// How many units a plan leaves the discount too few, if it gives it.
+    fn missing(
+        &self,
+        asked: &Asked<'_>,
+        (plan, loose): (&Plan, &[i64]),
+        volume: &Volume<'_>,
+    ) -> i64 {
         let promotion = asked.entrants[volume.entrant].promotion;
         let own_sets = plan.sets.iter().filter(|set| set.entrant == volume.entrant);
         let mut units = own_sets.count() as i64;
         let mut given = units > 0;
-        let loose = plan.loose(self.state);
         for &cell in &volume.cells {
             let offs = plan.alone[cell].offs();
-            let own = offs.iter().any(|(other, _)| *other == promotion);
+            let own = plan.alone[cell].is_of(promotion);
             given |= own && loose[cell] > 0;
             if own || offs.is_empty() {
                 units += loose[cell];
             }
         }
-        given && units < volume.needed()
+        if given {
+            (volume.needed() - units).max(0)
+        } else {
+            0
+        }
     }
 
     fn first_short(&self, asked: &Asked<'_>, plan: &Plan, volumes: &[Volume<'_>]) -> Option<usize> {
+        let loose = if volumes.is_empty() {
+            Vec::new()
+        } else {
+            plan.loose(self.state)
+        };
         volumes
             .iter()
-            .position(|volume| self.is_short(asked, plan, volume))
+            .position(|volume| self.missing(asked, (plan, &loose), volume) > 0)
+    }
+
+    /// What a unit of each of its cells gets less from a discount than alone, least first.
+    fn losses(&self, asked: &Asked<'_>, plan: &Plan, volume: &Volume<'_>) -> Vec<(i64, usize)> {
+        let own = |cell| self.off(asked, (volume.entrant, volume.reward()), cell);
+        let mut losses = Vec::from_iter(
+            volume
+                .cells
+                .iter()
+                .map(|&cell| (plan.alone[cell].sum() - own(cell), cell)),
+        );
+        losses.sort_unstable();
+        losses
+    }
+
+    /// The plan in which a discount also gets the units in no set that lose least by it, if there are enough.
+    fn filled(&self, asked: &Asked<'_>, plan: &Plan, volume: &Volume<'_>) -> Option<Plan> {
+        let (loose, promotion) = (
+            plan.loose(self.state),
+            asked.entrants[volume.entrant].promotion,
+        );
+        let (mut missing, mut plan) = (self.missing(asked, (plan, &loose), volume), plan.clone());
+        for (_, cell) in self.losses(asked, &plan, volume) {
+            let alone = &plan.alone[cell];
+            if !alone.is_of(promotion)
+                && !alone.offs().is_empty()
+                && self
+                    .state
+                    .line(&self.state.cells[cell])
+                    .quantity
+                    .pieces()
+                    .is_some()
+            {
+                let set = PlannedSet {
+                    entrant: volume.entrant,
+                    units: vec![(cell, 0)],
+                };
+                plan.sets
+                    .extend(std::iter::repeat_n(set, missing.min(loose[cell]) as usize));
+                missing -= missing.min(loose[cell]);
+            }
+            if missing == 0 {
+                return Some(plan);
+            }
+        }
+        None
     }
 
     /// Changes a plan until every discount in it has enough units. `spent` is the work that the plan took.
@@ -189,11 +270,17 @@ impl Pool<'_> {
                 };
                 region = self.region(asked, plan, (&volumes, short), limited);
             }
-            let inside: Vec<_> = volumes
+            let mut inside: Vec<_> = volumes
                 .extract_if(.., |volume| region[volume.cells[0]])
                 .collect();
             let bound = plan.value(self.state, asked);
             let best = self.stepped_down(asked, plan.clone(), inside.clone());
+            for volume in &mut inside {
+                volume.near = self.losses(asked, plan, volume);
+                if volume.is_picked() {
+                    volume.near.retain(|(loss, _)| *loss < bound - best.value);
+                }
+            }
             let mut repair = Repair {
                 pool: self,
                 region,
@@ -221,7 +308,7 @@ impl Pool<'_> {
         }
     }
 
-    /// A valid answer without a search: discounts drop steps until they have enough units.
+    /// A valid answer without a search: each discount with too few units drops a step or is filled, whichever is better.
     fn stepped_down<'v>(
         &self,
         asked: &mut Asked<'_>,
@@ -230,11 +317,25 @@ impl Pool<'_> {
     ) -> Answer<'v> {
         while let Some(short) = self.first_short(asked, &plan, &volumes) {
             let volume = &mut volumes[short];
+            let is_tried = volume.is_picked() && self.state.search == Search::Best;
+            let filled = is_tried
+                .then(|| self.filled(asked, &plan, volume))
+                .flatten();
+            let filled = filled.map(|plan| (plan.value(self.state, asked), plan, volume.steps));
             volume.step_down();
             asked.rewards[volume.entrant] = volume.reward();
             plan.sets.retain(|set| set.entrant != volume.entrant);
+            let promotion = asked.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                plan.alone[cell] = self.alone(asked, self.choices, cell);
+                if !volume.plain || plan.alone[cell].is_of(promotion) {
+                    plan.alone[cell] = self.alone(asked, self.choices, cell);
+                }
+            }
+            if let Some((_, better, steps)) =
+                filled.filter(|(value, ..)| *value > plan.value(self.state, asked))
+            {
+                (plan, volume.steps) = (better, steps);
+                asked.rewards[volume.entrant] = volume.reward();
             }
         }
         Answer {
@@ -337,9 +438,15 @@ impl<'v> Repair<'_, 'v> {
             return;
         }
         let (mut claimed, mut lower) = (volumes.clone(), volumes);
-        claimed[short].claim = self.claim(asked, &claimed[short]);
+        let volume = &claimed[short];
+        let least = volume.least_loss(self.pool.state);
+        let can_gain =
+            !volume.is_picked() || least.is_some_and(|loss| self.bound - loss > self.best.value);
+        if can_gain {
+            claimed[short].claim = self.claim(asked, &claimed[short]);
+        }
         lower[short].step_down();
-        for volumes in [claimed, lower] {
+        for volumes in can_gain.then_some(claimed).into_iter().chain([lower]) {
             if value <= self.best.value {
                 return;
             }
@@ -359,12 +466,12 @@ impl<'v> Repair<'_, 'v> {
         if volume.needed() == volume.units(state) {
             return Claim::All;
         }
-        if !volume.plain || volume.needed() > PICKED_MAX {
+        if !volume.is_picked() {
             self.exact = false;
             return Claim::All;
         }
         // The search knows nothing of weights and floors.
-        self.exact &= volume.cells.iter().all(|&cell| {
+        self.exact &= volume.near.iter().all(|&(_, cell)| {
             self.pool.off(asked, (volume.entrant, reward), cell)
                 == reward.off(state.cells[cell].now)
         });
@@ -380,7 +487,7 @@ impl<'v> Repair<'_, 'v> {
             .collect();
         let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
         for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
-            for cell in &volume.cells {
+            for (_, cell) in &volume.near {
                 let choice = own.entry(*cell).or_default();
                 choice.places = choice
                     .places
@@ -418,8 +525,15 @@ impl<'v> Repair<'_, 'v> {
     fn solve(&mut self, asked: &Asked<'_>, mut plan: Plan, volumes: &[Volume<'_>]) -> Plan {
         let state = self.pool.state;
         let choices = self.choices(asked, volumes);
-        for cell in (0..self.region.len()).filter(|cell| self.region[*cell]) {
-            plan.alone[cell] = self.pool.alone(asked, &choices, cell);
+        // Discounts only ever drop, so one that a cell does not get changes nothing there.
+        for volume in volumes {
+            let promotion = asked.entrants[volume.entrant].promotion;
+            for &cell in volume.cells.iter().filter(|cell| self.region[**cell]) {
+                if volume.claim == Claim::All || !volume.plain || plan.alone[cell].is_of(promotion)
+                {
+                    plan.alone[cell] = self.pool.alone(asked, &choices, cell);
+                }
+            }
         }
         let (mut offers, mut owners) = set_offers(state, asked);
         let (mut kinds, mut members) = kinds(state, &choices, &plan.alone);
