@@ -194,7 +194,8 @@ impl TwoStores {
             format!("has spent {:?} in points and cents", self.spent()),
         );
         let mut before = None;
-        while before.replace(self.spent()) != Some(self.spent()) {
+        let is_within = |(points, minor)| points <= POINTS && minor <= CARD_MINOR;
+        while before.replace(self.spent()) != Some(self.spent()) && is_within(self.spent()) {
             for with in TwoStores::ways() {
                 self.spend(&second.slots()[0], with).await;
             }

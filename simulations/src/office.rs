@@ -20,6 +20,8 @@ use hq::{HqStore, SqliteStore};
 use ledger::StoreId;
 use providers::Clock;
 use sync::{HqLink, HqLinkError};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout_at};
 use wire::{
     HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, HqRights, HqRightsRequest,
     ReturnHeld,
@@ -35,6 +37,9 @@ use crate::store::Death;
 /// How long a lane waits for an answer that does not come, in milliseconds: below the shipper's own
 /// limit and above it.
 const UNANSWERED_MS: (u64, u64) = (500, 15_000);
+
+/// How long head office keeps an exchange open that has nothing to give or take, as its server does.
+const EXCHANGE_OPEN_FOR: Duration = Duration::from_secs(8);
 
 /// Turns that the books and a question to them may take; far more than any takes.
 const TURNS_MAX: usize = 10_000;
@@ -54,6 +59,8 @@ pub struct Office {
     /// What runs now.
     process: Mutex<Option<Process>>,
     clock: SimClock,
+    /// Rung when a store has something new to give or take.
+    bell: watch::Sender<()>,
     inner: Mutex<Inner>,
 }
 
@@ -158,6 +165,7 @@ impl Office {
             device,
             process: Mutex::new(Some(process)),
             clock,
+            bell: watch::Sender::new(()),
             inner: Mutex::new(inner),
         }))
     }
@@ -304,8 +312,11 @@ impl Office {
     fn rights(&self, store: StoreId, request: HqRightsRequest) -> Result<HqRights, HqLinkError> {
         let now_ms = self.clock.wall_ms();
         let asked = self.try_books(async |books| books.rights(store, request, now_ms).await);
-        let answer = asked.ok_or_else(not_there)?.map(|(answer, _)| answer);
-        answer.map_err(|error| HqLinkError::Refused(error.to_string()))
+        let answer = asked.ok_or_else(not_there)?;
+        let (answer, concerned) =
+            answer.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        self.bell.send_if_modified(|()| !concerned.is_empty());
+        Ok(answer)
     }
 
     fn hold_return(&self, store: StoreId, keep: HoldReturn) -> Result<ReturnHeld, HqLinkError> {
@@ -420,7 +431,22 @@ impl HqLink for OfficeLink {
         request: HqRightsRequest,
     ) -> Result<HqRights, HqLinkError> {
         self.asked().await?;
-        self.answered(self.office.rights(store, request)).await
+        let waits = matches!(request, HqRightsRequest::Exchange { .. });
+        let mut answer = self.office.rights(store, request);
+        let (mut rung, until) = (
+            self.office.bell.subscribe(),
+            Instant::now() + EXCHANGE_OPEN_FOR,
+        );
+        while waits
+            && answer.as_ref().is_ok_and(|answer| !answer.has_transfers())
+            && timeout_at(until, rung.changed()).await.is_ok()
+        {
+            let (given, taken) = (Vec::new(), Vec::new());
+            answer = self
+                .office
+                .rights(store, HqRightsRequest::Exchange { given, taken });
+        }
+        self.answered(answer).await
     }
 
     async fn hold_return(

@@ -83,9 +83,8 @@ impl Proposer {
         };
         let ask = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
         let peer = PeerId(leader.peer);
-        let asked = self
-            .links
-            .ask(&peer, StreamClass::Copies, ask, ATTEMPT_LIMIT);
+        let limit = planted::instead("dead-leader-awaited", 3 * ATTEMPT_LIMIT, ATTEMPT_LIMIT);
+        let asked = self.links.ask(&peer, StreamClass::Copies, ask, limit);
         // A leader that has died does not answer; its successor need not be kept waiting for it.
         let answer = tokio::select! {
             biased;
