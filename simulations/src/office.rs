@@ -38,9 +38,6 @@ use crate::store::Death;
 /// limit and above it.
 const UNANSWERED_MS: (u64, u64) = (500, 15_000);
 
-/// How long head office keeps an exchange open that has nothing to give or take, as its server does.
-const EXCHANGE_OPEN_FOR: Duration = Duration::from_secs(8);
-
 /// Turns that the books and a question to them may take; far more than any takes.
 const TURNS_MAX: usize = 10_000;
 
@@ -435,7 +432,7 @@ impl HqLink for OfficeLink {
         let mut answer = self.office.rights(store, request);
         let (mut rung, until) = (
             self.office.bell.subscribe(),
-            Instant::now() + EXCHANGE_OPEN_FOR,
+            Instant::now() + wire::HQ_EXCHANGE_OPEN_FOR,
         );
         while waits
             && answer.as_ref().is_ok_and(|answer| !answer.has_transfers())

@@ -232,12 +232,8 @@ impl Timeline {
 
     /// Whether a fault is going on, or ended within this time. A change of prices is none.
     pub fn was_struck_within(&self, ms: u64) -> bool {
-        let since = self.elapsed_ms().saturating_sub(ms);
-        self.lock()
-            .marks
-            .strikes
-            .iter()
-            .any(|strike| strike.what != "new-prices" && strike.to_ms.is_none_or(|to| to >= since))
+        let strikes = self.strikes_within(std::time::Duration::from_millis(ms));
+        strikes.iter().any(|strike| strike.what != "new-prices")
     }
 
     /// The faults that last, or did until less than so long ago.

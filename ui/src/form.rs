@@ -294,15 +294,6 @@ const DECISIONS: &[&str] = &[
     "decided-put-right",
     "decided-written-off",
 ];
-
-fn settled(open: &api::OpenException, decision: String, language: Language) -> FormResult {
-    FormResult::Query(Query::Settle {
-        number: open.number,
-        takes_published: open.holds_back && decision == say(language, "decided-theirs"),
-        decision,
-    })
-}
-
 const VERSIONS: &[&str] = &["decided-ours", "decided-theirs"];
 const ERASE_REASONS: &[&str] = &["why-customer-asks", "why-mistake", "why-other"];
 
@@ -869,6 +860,14 @@ pub fn has_reason(command: &Command) -> bool {
     command
         .reason()
         .is_some_and(|reason| !reason.trim().is_empty())
+}
+
+fn settled(open: &api::OpenException, decision: String, language: Language) -> FormResult {
+    FormResult::Query(Query::Settle {
+        number: open.number,
+        takes_published: open.holds_back && decision == say(language, "decided-theirs"),
+        decision,
+    })
 }
 
 fn text(values: &[String], place: usize) -> String {

@@ -38,9 +38,6 @@ const REQUEST_MAX: Duration = Duration::from_secs(30);
 /// How long requests that are under way may go on once head office is told to stop.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
 
-/// How long a store's question for transfers is kept open while there are none: less than the store waits.
-const EXCHANGE_OPEN_FOR: Duration = Duration::from_secs(8);
-
 /// Names a store that has something to give or take; `None` when head office stops.
 type Bell = broadcast::Sender<Option<StoreId>>;
 
@@ -347,7 +344,7 @@ async fn rights(
     if !waits || answer.has_transfers() {
         return cbor(&answer);
     }
-    let until = tokio::time::Instant::now() + EXCHANGE_OPEN_FOR;
+    let until = tokio::time::Instant::now() + wire::HQ_EXCHANGE_OPEN_FOR;
     loop {
         match tokio::time::timeout_at(until, rung.recv()).await {
             Err(_) | Ok(Ok(None)) => return cbor(&answer),

@@ -58,7 +58,7 @@ fn held_key(exception: u64) -> Vec<u8> {
     [b"held/".as_slice(), &exception.to_be_bytes()].concat()
 }
 
-/// Whether two versions differ in what a rule is about.
+/// Whether two versions conflict. Of an item only the price counts.
 fn differ(one: &Record, other: &Record) -> bool {
     match (one, other) {
         (Record::Item(one), Record::Item(other)) => one.price != other.price,
@@ -66,7 +66,7 @@ fn differ(one: &Record, other: &Record) -> bool {
     }
 }
 
-/// `base` with what a rule is about as `other` has it.
+/// `other`; for items, `base` with the price of `other`.
 fn combined(base: &Record, other: &Record) -> Record {
     match (base, other) {
         (Record::Item(base), Record::Item(other)) => Record::Item(catalog::Item {
@@ -289,10 +289,9 @@ impl Rules<'_, '_> {
         self.put(Table::Meta, &held_key(number), &held)
     }
 
-    /// Ends the wait of what an exception has held back.
-    pub(crate) fn release(&mut self, exception: u64, is_taken: bool) -> Result<(), TableError> {
-        let records = StoreView::new(self.tables).held_back(exception)?;
-        if is_taken && !records.is_empty() && self.mixed_currencies(&records)?.is_none() {
+    /// Puts these records in force, and forgets what an exception has held back.
+    pub(crate) fn release(&mut self, exception: u64, records: &[Record]) -> Result<(), TableError> {
+        if !records.is_empty() && self.mixed_currencies(records)?.is_none() {
             let version = BookVersion(self.count(BOOK)?);
             records
                 .iter()

@@ -115,12 +115,16 @@ impl Rules<'_, '_> {
         takes_published: bool,
     ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
-        if takes_published && store.is_open(number)? && store.held_back(number)?.is_empty() {
+        let taken = match takes_published {
+            true => store.held_back(number)?,
+            false => Vec::new(),
+        };
+        if takes_published && taken.is_empty() && store.is_open(number)? {
             return refused(format!(
                 "Exception {number} holds nothing back from head office, or that has been changed since. Nothing was settled."
             ));
         }
-        self.release(number, takes_published)?;
+        self.release(number, &taken)?;
         if let Some(ExceptionRecord {
             kind: ExceptionKind::RightsStranded,
             lane: Some(lane),

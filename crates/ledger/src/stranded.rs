@@ -1,7 +1,7 @@
 //! What a lane that is away leaves behind: a sale that is partly paid, and rights that nobody else can use.
 //!
-//! Both go to a person, and settle themselves when the lane returns or the sale is taken over. Rights do so only
-//! after their fence. They count as spent until then and beyond, unless a manager writes them off.
+//! Both go to a person, and settle themselves when the lane returns or the sale is taken over. Rights are reported
+//! only once their shares have expired, and count as spent unless a manager writes them off.
 
 use std::collections::BTreeMap;
 

@@ -18,7 +18,7 @@ const KEPT_MS: u64 = 5_000;
 /// The last units of an offer wait only for the command that asked for them.
 const LAST_KEPT_MS: u64 = 250;
 
-/// No clock is taken to run faster or slower than by one part in this many.
+/// The most that a clock is assumed to drift: one part in this many.
 const DRIFT_ONE_IN: u64 = 20;
 
 fn lease_ms(kind: RightKind) -> u64 {

@@ -108,7 +108,7 @@ fn may_take(
     }
     let (payments, sum) = waiting(register);
     let sum = Money::from_minor(sum.saturating_add(asked.minor()), asked.currency());
-    // The store's limit is a right, see `within_rights`. This holds also for a lane that cannot ask for it.
+    // Lanes share the sum through `within_rights`. This check also stops a lane that is cut off from exceeding it alone.
     match payments < limits.payments_max && sum.minor() <= limits.sum_max(sum.currency()) {
         true => Ok(()),
         false => Err(": this lane has taken as much without it as it may".to_owned()),

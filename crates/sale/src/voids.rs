@@ -138,7 +138,7 @@ pub(crate) fn opened(
     Ok((events, after))
 }
 
-/// Only receipts of this `day` can be.
+/// Refuses a receipt that cannot be voided on this business day.
 pub(crate) fn may_be_voided(
     day: &BusinessDay,
     sold: &SoldReceipt,

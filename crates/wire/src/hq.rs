@@ -143,6 +143,8 @@ pub struct ReturnHeld {
 
 /// The most transfers of each direction in one message.
 pub const HQ_TRANSFERS_MAX: usize = 100;
+/// How long head office keeps an exchange open while it has nothing to give or take.
+pub const HQ_EXCHANGE_OPEN_FOR: std::time::Duration = std::time::Duration::from_secs(8);
 
 /// A store's question about what is good in every store of the chain. Asking twice does no harm.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

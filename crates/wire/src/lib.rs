@@ -11,7 +11,7 @@ mod lanes;
 
 pub use codec::{MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, encode};
 pub use hq::{
-    HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_PUBLICATION_BYTES_MAX,
+    HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_EXCHANGE_OPEN_FOR, HQ_PUBLICATION_BYTES_MAX,
     HQ_PUBLICATION_RECORDS_MAX, HQ_STORES_NAMED_MAX, HQ_TRANSFERS_MAX, HoldReturn, HqAck, HqBatch,
     HqEntry, HqFound, HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, HqRights,
     HqRightsRequest, ReturnHeld,

@@ -4,8 +4,8 @@
 //! If a discount ends up with too few units, only the cells connected to it are solved again, by branch and
 //! bound: it either drops a step or is made to take enough units.
 //!
-//! A unit that is made to take a discount costs at least what it gets less than alone, whatever set it was in. So the
-//! cheapest units in no set give a good first answer, and only units that cost less than that one loses are searched.
+//! Moving a unit to the discount loses at least the difference to its best single discount. So the units that are in no
+//! set and lose least give a good first answer, and the search only considers units that could improve on it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ pub(super) struct Volume<'a> {
     /// The steps that are still possible; the last is the current one.
     steps: &'a [(u32, Reward)],
     cells: Vec<usize>,
-    /// Those of them that can have it in a better answer than the first, each with what a unit loses by it, least first.
+    /// The cells that could improve on the first answer: the loss per unit and the cell, smallest loss first.
     near: Vec<(i64, usize)>,
     /// Whether it has no limit and adds up with nothing.
     plain: bool,
@@ -274,7 +274,7 @@ impl Pool<'_> {
                 .extract_if(.., |volume| region[volume.cells[0]])
                 .collect();
             let bound = plan.value(self.state, asked);
-            let best = self.stepped_down(asked, plan.clone(), inside.clone());
+            let best = self.first_answer(asked, plan.clone(), inside.clone());
             for volume in &mut inside {
                 volume.near = self.losses(asked, plan, volume);
                 if volume.is_picked() {
@@ -309,7 +309,7 @@ impl Pool<'_> {
     }
 
     /// A valid answer without a search: each discount with too few units drops a step or is filled, whichever is better.
-    fn stepped_down<'v>(
+    fn first_answer<'v>(
         &self,
         asked: &mut Asked<'_>,
         mut plan: Plan,
@@ -578,8 +578,8 @@ impl<'v> Repair<'_, 'v> {
         }
         plan.sets.retain(|set| !self.region[set.units[0].0]);
         let bonuses = (owners.len() - self.pool.owners.len()) as i64 * bonus;
-        let known = self.best.value + bonuses - plan.value(state, asked);
-        let chosen = solver::choose(kinds, &offers, (Search::Best, known), self.work);
+        let beat = self.best.value + bonuses - plan.value(state, asked);
+        let chosen = solver::choose(kinds, &offers, (Search::Best, beat), self.work);
         self.exact &= chosen.proven;
         plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
         plan

@@ -335,12 +335,12 @@ pub(crate) enum Search {
 
 /// Chooses the sets that gain the most. Kinds come dearest first.
 ///
-/// A gain of `known` or less is of no use to the caller, which cuts much of a search off. If nothing gains more, the
+/// A gain of `beat` or less is of no use to the caller, which cuts much of a search off. If nothing gains more, the
 /// answer is any sets, and `proven` says that this is sure.
 pub(crate) fn choose(
     mut kinds: Vec<Kind>,
     offers: &[SetOffer],
-    (search, known): (Search, i64),
+    (search, beat): (Search, i64),
     work: &mut Work,
 ) -> Chosen {
     let mut chosen = Chosen {
@@ -365,8 +365,8 @@ pub(crate) fn choose(
                 .map(|set| gain_of(set, kinds, offers))
                 .sum::<i64>()
         };
-        let known = if place == last && known > 0 {
-            known - gained()
+        let beat = if place == last && beat > 0 {
+            beat - gained()
         } else {
             0
         };
@@ -379,7 +379,7 @@ pub(crate) fn choose(
             false => label_setting::solve(
                 (kinds, &worth),
                 offers,
-                (&component, known),
+                (&component, beat),
                 [&mut exact, &mut simple],
             ),
         };
