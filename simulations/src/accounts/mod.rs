@@ -68,13 +68,11 @@ impl Thing {
     /// The words by which an exception must name it.
     fn names(&self) -> Vec<String> {
         match self {
-            // Never by all that it takes to spend them.
-            Thing::GiftCard(number) => {
-                let end = &number[number.len().saturating_sub(4)..];
-                vec![end.trim_start_matches('-').to_owned()]
-            }
             Thing::CreditNote(number) => vec![sale::credit_note_label(number)],
-            Thing::Voucher(number) | Thing::Coupon(number) | Thing::Basket(number) => {
+            Thing::GiftCard(number)
+            | Thing::Voucher(number)
+            | Thing::Coupon(number)
+            | Thing::Basket(number) => {
                 vec![number.clone()]
             }
             Thing::Points(customer) | Thing::OnAccount(customer) => vec![customer.to_string()],
@@ -95,7 +93,13 @@ impl Thing {
                 .windows(2)
                 .any(|pair| pair[0] != "lane" && pair[1] == name.as_str())
         };
-        self.names().iter().all(is_named)
+        let is_masked = match self {
+            Thing::GiftCard(number) => {
+                text.contains(&format!("…{} ", &number[number.len().saturating_sub(4)..]))
+            }
+            _ => false,
+        };
+        is_masked || self.names().iter().all(is_named)
     }
 }
 
@@ -512,6 +516,8 @@ mod tests {
         check(line, "More of line 4 of receipt 1-000012 came back.", false);
         let card = Thing::GiftCard("G-lane-4-7".to_owned());
         check(card.clone(), "Gift card G-lane-4-7, on lane 3f.", true);
+        check(card.clone(), "Gift card …-4-7 was overspent.", true);
+        check(card.clone(), "Gift card …4-76 was overspent.", false);
         check(card, "Gift card G-lane-4-76, on lane 3f.", false);
     }
 }
