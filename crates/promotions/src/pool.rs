@@ -129,14 +129,13 @@ fn best_plan(
         choices: &choices,
         owners: &owners,
     };
-    let volumes = pool.volumes(asked);
+    let (volumes, alone) = pool.volumes(asked);
     // A limited volume discount is an offer, and its step may have changed.
     if owners.iter().any(|at| asked.entrants[*at].glance.stepped) {
         offers = set_offers(state, asked).0;
     }
-    let alone = (0..state.cells.len()).map(|cell| pool.alone(asked, &choices, cell));
     let mut plan = Plan {
-        alone: alone.collect(),
+        alone,
         sets: Vec::new(),
         proven: true,
     };
@@ -369,6 +368,7 @@ fn unit_off(
 ) -> i64 {
     let line = state.line(cell);
     let reward = match &entrant.act.what {
+        What::Unit { .. } if reward == Reward::Nothing => return 0,
         What::Unit { .. } => reward,
         What::Prices(prices) => {
             let breaks = state.keys(cell).item.and_then(|item| prices.get(&item));

@@ -96,54 +96,88 @@ pub(super) struct Pool<'a> {
 }
 
 impl Pool<'_> {
-    /// Finds the volume discounts, and sets each to the highest step that can pay off.
-    pub fn volumes<'a>(&self, asked: &mut Asked<'a>) -> Vec<Volume<'a>> {
-        let mut volumes = Vec::new();
-        for (at, entrant) in asked.entrants.iter().enumerate() {
-            if !entrant.glance.stepped || asked.rewards[at] == Reward::Nothing {
-                continue;
-            }
-            let What::Unit { select, steps } = &entrant.act.what else {
-                continue;
-            };
-            let counts = |cell: &usize| {
-                let cell = &self.state.cells[*cell];
-                !cell.closed && entrant.takes(self.state, (select, 0), cell)
-            };
-            volumes.push(Volume {
-                entrant: at,
-                steps,
-                cells: (0..self.state.cells.len()).filter(counts).collect(),
-                near: Vec::new(),
-                plain: entrant.glance.one_act
-                    && !entrant.is_limited()
-                    && combined_in(self.book, entrant.compiled).is_none(),
-                claim: Claim::None,
-            });
-            asked.rewards[at] = Reward::Nothing;
+    /// Finds the volume discounts, and sets each to the highest step that can pay off. Also answers the single
+    /// discount of each cell at those steps.
+    pub fn volumes<'a>(&self, asked: &mut Asked<'a>) -> (Vec<Volume<'a>>, Vec<Alone>) {
+        let mut volumes = self.found(asked);
+        for volume in &volumes {
+            asked.rewards[volume.entrant] = Reward::Nothing;
         }
+        let cells = 0..self.state.cells.len();
+        let mut alone = Vec::from_iter(cells.map(|cell| self.alone(asked, self.choices, cell)));
         for volume in &mut volumes {
-            while volume.needed() > 1 && !self.can_pay_off(asked, volume) {
+            while volume.needed() > 1 && !self.can_pay_off(asked, &alone, volume) {
                 volume.step_down();
             }
         }
         set_rewards(asked, &volumes);
+        let mut may_change = vec![false; alone.len()];
+        for volume in volumes.iter().filter(|volume| volume.needed() > 0) {
+            let own = (volume.entrant, volume.reward());
+            for &cell in &volume.cells {
+                may_change[cell] |=
+                    !volume.plain || self.off(asked, own, cell) >= alone[cell].sum();
+            }
+        }
+        for cell in (0..alone.len()).filter(|cell| may_change[*cell]) {
+            alone[cell] = self.alone(asked, self.choices, cell);
+        }
         volumes.retain(|volume| volume.needed() > 1);
+        (volumes, alone)
+    }
+
+    /// The volume discounts that reach a step if every unit counts, with their cells.
+    fn found<'a>(&self, asked: &Asked<'a>) -> Vec<Volume<'a>> {
+        let (mut volumes, mut selects) = (Vec::new(), Vec::new());
+        let mut place_of = vec![None; asked.entrants.len()];
+        for (at, entrant) in asked.entrants.iter().enumerate() {
+            if entrant.glance.stepped
+                && asked.rewards[at] != Reward::Nothing
+                && let What::Unit { select, steps } = &entrant.act.what
+            {
+                place_of[at] = Some(volumes.len());
+                selects.push((entrant, select));
+                volumes.push(Volume {
+                    entrant: at,
+                    steps,
+                    cells: Vec::new(),
+                    near: Vec::new(),
+                    plain: entrant.glance.one_act
+                        && !entrant.is_limited()
+                        && combined_in(self.book, entrant.compiled).is_none(),
+                    claim: Claim::None,
+                });
+            }
+        }
+        let has_limited = selects.iter().any(|(entrant, _)| entrant.is_limited());
+        let open = self.state.cells.iter().enumerate();
+        for (number, cell) in open.filter(|(_, cell)| !cell.closed && !selects.is_empty()) {
+            let Choice { alone, places, .. } = self.choices.of(number);
+            let limited = places.iter().take_while(|_| has_limited);
+            let limited = limited.map(|place| &self.owners[place.offer]);
+            for at in alone.iter().chain(limited).filter_map(|at| place_of[*at]) {
+                volumes[at].cells.push(number);
+            }
+            // A unit at its floor can get nothing, and still counts.
+            if cell.room() == 0 {
+                for (volume, (entrant, select)) in volumes.iter_mut().zip(&selects) {
+                    let counts = entrant.takes(self.state, (select, 0), cell);
+                    volume.cells.extend(counts.then_some(number));
+                }
+            }
+        }
         volumes
     }
 
     /// Whether some choice of enough units gets more from it than from their single discounts.
-    fn can_pay_off(&self, asked: &Asked<'_>, volume: &Volume<'_>) -> bool {
+    fn can_pay_off(&self, asked: &Asked<'_>, alone: &[Alone], volume: &Volume<'_>) -> bool {
         let mut missing = volume.needed();
         if volume.units(self.state) < missing {
             return false;
         }
         let gains = volume.cells.iter().map(|&cell| {
             let own = self.off(asked, (volume.entrant, volume.reward()), cell);
-            (
-                own - self.alone(asked, self.choices, cell).sum(),
-                self.state.cells[cell].count,
-            )
+            (own - alone[cell].sum(), self.state.cells[cell].count)
         });
         let mut gains: Vec<(i64, i64)> = gains.collect();
         gains.sort_unstable();
