@@ -533,7 +533,7 @@ impl Purpose {
                 reason.into_iter().chain(approver()).collect()
             }
             Purpose::Vouch { .. } => approver(),
-            Purpose::Settle(open) if open.holds_back => vec![f.one_of("ask-decision", VERSIONS)],
+            Purpose::Settle(open) if open.holds_back => vec![f.one_of("ask-version", VERSIONS)],
             Purpose::Settle(_) => vec![f.one_of("ask-decision", DECISIONS)],
             Purpose::CloseWindow | Purpose::Sure { .. } => vec![f.one_of("ask-sure", &["yes"])],
             Purpose::Welcome { can_join } => {

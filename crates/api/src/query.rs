@@ -296,6 +296,9 @@ pub struct ItemFound {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OpenException {
     pub number: u64,
+    /// What happened, in a few words.
+    pub headline: String,
+    /// The details, and what to do.
     pub about: String,
     /// Whether a change from head office waits for the decision.
     pub holds_back: bool,

@@ -186,6 +186,7 @@ impl Lane {
             open.map(|record| {
                 Ok(api::OpenException {
                     number: record.number,
+                    headline: record.kind.headline().said(language).to_owned(),
                     about: record.message.said(language),
                     holds_back: !store.held_back(record.number)?.is_empty(),
                 })

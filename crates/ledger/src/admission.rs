@@ -174,7 +174,12 @@ impl Rules<'_, '_> {
                 name: &lane.name,
                 entry: lane.head.next_seq - 1,
             };
-            self.exception_of_lane(ExceptionKind::LaneMissing, lane.lane, missing.note())?;
+            self.raise(
+                ExceptionKind::LaneMissing,
+                Some(lane.lane),
+                None,
+                missing.note(),
+            )?;
             let left = Left {
                 why: LeftWhy::Missing {
                     epoch: epoch.number,
@@ -232,7 +237,7 @@ impl Rules<'_, '_> {
         };
         let copied = copied.note();
         self.put(Table::Lane, &lane.0, &record)?;
-        self.exception_of_lane(ExceptionKind::LaneCopied, lane, copied)?;
+        self.raise(ExceptionKind::LaneCopied, Some(lane), None, copied)?;
         Ok(Outcome::Done)
     }
 }

@@ -258,7 +258,7 @@ impl Rules<'_, '_> {
             .into_iter()
             .partition(|one| one.rule == ConflictRule::Store);
         if let Some(told) = listed(kept.iter().map(Conflict::in_words)) {
-            self.exception(ExceptionKind::RecordConflict, None, told)?;
+            let number = self.raise(ExceptionKind::RecordConflict, None, None, told)?;
             let settlement = Settlement {
                 by: Settlement::BY_RULE.to_owned(),
                 at: LocalTime {
@@ -267,7 +267,7 @@ impl Rules<'_, '_> {
                 },
                 decision: ConflictRule::Store.name().to_owned(),
             };
-            self.record_settlement(StoreView::new(self.tables).exceptions()?, &settlement)?;
+            self.record_settlement(number, &settlement)?;
         }
         let Some(told) = listed(open.iter().map(Conflict::in_words)) else {
             return Ok(());
@@ -280,18 +280,14 @@ impl Rules<'_, '_> {
         if held.is_empty() {
             return self.exception(ExceptionKind::RecordConflict, None, told);
         }
-        self.exception(
-            ExceptionKind::RecordConflict,
-            None,
-            told.and(exception::KEEP_OR_TAKE.note()),
-        )?;
-        let number = StoreView::new(self.tables).exceptions()?;
+        let told = told.and(exception::KEEP_OR_TAKE.note());
+        let number = self.raise(ExceptionKind::RecordConflict, None, None, told)?;
         self.put(Table::Meta, &held_key(number), &held)
     }
 
     /// Puts these records in force, and forgets what an exception has held back.
     pub(crate) fn release(&mut self, exception: u64, records: &[Record]) -> Result<(), TableError> {
-        if !records.is_empty() && self.mixed_currencies(records)?.is_none() {
+        if !records.is_empty() {
             let version = BookVersion(self.count(BOOK)?);
             records
                 .iter()

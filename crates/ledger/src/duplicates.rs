@@ -79,13 +79,14 @@ impl Rules<'_, '_> {
             }
         }
         let mut waiting = store.duplicates(entry.lane)?;
-        self.exception(ExceptionKind::FinishedTwice, Some(entry), message)?;
+        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
+        let number = self.raise(ExceptionKind::FinishedTwice, lane, seq, message)?;
         let duplicate = Duplicate {
             receipt: second.id.clone(),
             first,
             posted_twice,
         };
-        waiting.insert(StoreView::new(self.tables).exceptions()?, duplicate);
+        waiting.insert(number, duplicate);
         self.put(Table::Meta, &key(entry.lane), &waiting)
     }
 

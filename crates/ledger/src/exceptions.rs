@@ -1,6 +1,6 @@
 //! The inbox: what no rule could settle waits here until a manager says what was done about it.
 
-use i18n::Note;
+use i18n::{Note, Text, headline};
 use sale::{LaneId, LocalTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,6 +23,44 @@ pub struct Settlement {
 
 impl Settlement {
     pub const BY_RULE: &str = "rule";
+}
+
+impl ExceptionKind {
+    /// What happened, in a few words.
+    pub fn headline(self) -> Text {
+        match self {
+            Self::UnreadableFact => headline::UNREADABLE_FACT,
+            Self::BrokenChain => headline::BROKEN_CHAIN,
+            Self::CodeMoved => headline::CODE_MOVED,
+            Self::NotCounted => headline::NOT_COUNTED,
+            Self::ResumedTwice => headline::RESUMED_TWICE,
+            Self::ReturnedTwice => headline::RETURNED_TWICE,
+            Self::ReturnedOverLimit => headline::RETURNED_OVER_LIMIT,
+            Self::CreditOverspent => headline::CREDIT_OVERSPENT,
+            Self::CouponUsedTwice => headline::COUPON_USED_TWICE,
+            Self::VoucherUsedTwice => headline::VOUCHER_USED_TWICE,
+            Self::AccountOverLimit => headline::ACCOUNT_OVER_LIMIT,
+            Self::LaneMissing => headline::LANE_MISSING,
+            Self::LaneCopied => headline::LANE_COPIED,
+            Self::SoldOnCopy => headline::SOLD_ON_COPY,
+            Self::NotPublished => headline::NOT_PUBLISHED,
+            Self::CardInDoubt => headline::CARD_IN_DOUBT,
+            Self::CardFound => headline::CARD_FOUND,
+            Self::CardUnpaid => headline::CARD_UNPAID,
+            Self::CustomerConflict => headline::CUSTOMER_CONFLICT,
+            Self::WrongPins => headline::WRONG_PINS,
+            Self::OfferOverLimit => headline::OFFER_OVER_LIMIT,
+            Self::SerialSoldTwice => headline::SERIAL_SOLD_TWICE,
+            Self::SaleStranded => headline::SALE_STRANDED,
+            Self::RightsStranded => headline::RIGHTS_STRANDED,
+            Self::FinishedTwice => headline::FINISHED_TWICE,
+            Self::PaymentsDiffer => headline::PAYMENTS_DIFFER,
+            Self::StockBelowZero => headline::STOCK_BELOW_ZERO,
+            Self::RecordConflict => headline::RECORD_CONFLICT,
+            Self::DayClosedWithout => headline::DAY_CLOSED_WITHOUT,
+            Self::ClockWrong => headline::CLOCK_WRONG,
+        }
+    }
 }
 
 impl StoreView<'_> {
@@ -48,25 +86,17 @@ impl Rules<'_, '_> {
         message: Note,
     ) -> Result<(), TableError> {
         self.raise(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
+            .map(drop)
     }
 
-    /// An exception about a lane rather than about one of its entries.
-    pub(crate) fn exception_of_lane(
-        &mut self,
-        kind: ExceptionKind,
-        lane: LaneId,
-        message: Note,
-    ) -> Result<(), TableError> {
-        self.raise(kind, Some(lane), None, message)
-    }
-
+    /// Records an exception and answers its number.
     pub(crate) fn raise(
         &mut self,
         kind: ExceptionKind,
         lane: Option<LaneId>,
         seq: Option<Seq>,
         message: Note,
-    ) -> Result<(), TableError> {
+    ) -> Result<u64, TableError> {
         let number = self.count(EXCEPTIONS)?;
         let record = ExceptionRecord {
             number,
@@ -77,7 +107,8 @@ impl Rules<'_, '_> {
             message,
             settled: None,
         };
-        self.put(Table::Exception, &number.to_be_bytes(), &record)
+        self.put(Table::Exception, &number.to_be_bytes(), &record)?;
+        Ok(number)
     }
 
     /// Reports a wrong clock, unless it is before a person already.
@@ -102,8 +133,8 @@ impl Rules<'_, '_> {
         });
         let lane = self.lane_number(entry.lane)?;
         let told = i18n::exception::ClockWrong { lane, machine, now };
-        self.exception(ExceptionKind::ClockWrong, Some(entry), told.note())?;
-        let number = StoreView::new(self.tables).exceptions()?;
+        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
+        let number = self.raise(ExceptionKind::ClockWrong, lane, seq, told.note())?;
         self.put(Table::Meta, &key, &number)
     }
 
@@ -123,6 +154,9 @@ impl Rules<'_, '_> {
             return refused(format!(
                 "Exception {number} holds nothing back from head office, or that has been changed since. Nothing was settled."
             ));
+        }
+        if let Some(reason) = self.mixed_currencies(&taken)? {
+            return refused(format!("{reason} Nothing was settled."));
         }
         self.release(number, &taken)?;
         if let Some(ExceptionRecord {

@@ -98,8 +98,7 @@ impl Rules<'_, '_> {
         };
         let mut numbers = store.told_of(lane)?;
         for (kind, message) in store.stranded(&record, is_fenced)? {
-            self.exception_of_lane(kind, lane, message)?;
-            numbers.insert(kind, StoreView::new(self.tables).exceptions()?);
+            numbers.insert(kind, self.raise(kind, Some(lane), None, message)?);
             self.put(Table::Meta, &away_key(lane), &numbers)?;
         }
         Ok(Outcome::Done)

@@ -289,6 +289,7 @@ pub struct Inside {
     /// The receipts that were printed on request.
     pub printed: Vec<String>,
     pub warnings: Vec<String>,
+    pub exceptions: u64,
     /// There is no shop yet.
     is_new: bool,
     /// While set, commands are kept instead of being answered.
@@ -353,6 +354,7 @@ pub fn lane() -> (Box<dyn LanePort>, Handle) {
         printer: None,
         printed: Vec::new(),
         warnings: Vec::new(),
+        exceptions: 0,
         is_new: false,
         held: false,
         problem: None,
@@ -582,6 +584,7 @@ impl Inside {
             Query::ReportX => Ok(QueryReply::Report("X report".to_owned())),
             Query::Exceptions => Ok(QueryReply::Exceptions(vec![api::OpenException {
                 number: 1,
+                headline: "A balance was overspent".to_owned(),
                 about: "Gift card G-1 was overspent.".to_owned(),
                 holds_back: false,
             }])),
@@ -786,7 +789,7 @@ impl Inside {
             receipts: self.register.receipts,
             book_version: 3,
             items: self.store.items.len() as u64,
-            exceptions: 0,
+            exceptions: self.exceptions,
             lanes: lanes.collect(),
             hq: self.hq.clone(),
             printer: self.printer.clone(),

@@ -46,11 +46,7 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
         Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase),
         Ok(QueryReply::Why(found)) => fill_list(model, ticket, found, why),
         Ok(QueryReply::Exceptions(found)) => {
-            fill_list(model, ticket, found, |_, open| ListRow {
-                title: open.about.clone(),
-                pick: Pick::Settle(open),
-                ..plain_row(String::new(), String::new())
-            });
+            fill_list(model, ticket, found, |_, open| exception(open));
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
         Ok(QueryReply::Receipt(found)) if is_awaited => {
@@ -184,6 +180,22 @@ fn fill_list<T>(
     } else {
         // More was typed since it was asked.
         lists::search(model);
+    }
+}
+
+/// The row has the first words of the details; all of them are shown once it is chosen.
+fn exception(open: api::OpenException) -> ListRow {
+    const LETTERS_MAX: usize = 56;
+    let mut beyond = open.about.char_indices().skip(LETTERS_MAX);
+    let cut = beyond.find(|(_, letter)| *letter == ' ');
+    ListRow {
+        title: open.headline.clone(),
+        detail: cut.map_or_else(
+            || open.about.clone(),
+            |(at, _)| format!("{} …", &open.about[..at]),
+        ),
+        amount: String::new(),
+        pick: Pick::Settle(open),
     }
 }
 

@@ -11,11 +11,13 @@ use crate::message::Message;
 use crate::status::{Level, printer_words, state_words};
 use crate::theme;
 
-/// From the right end: the clock, the cashier, and three marks.
+/// From the right end: the clock, the cashier, and four marks.
 const CLOCK_WIDTH: f32 = 62.0;
 const CASHIER_WIDTH: f32 = 150.0;
 const MARK_WIDTH: f32 = 46.0;
 const STORE_WIDTH: f32 = 0.26;
+/// A badge has room for two digits.
+const COUNT_MAX: usize = 99;
 
 pub fn show(c: &mut Canvas<'_>, places: &ScreenLayout) {
     let Some(view) = c.model.view.clone() else {
@@ -60,7 +62,7 @@ pub fn show(c: &mut Canvas<'_>, places: &ScreenLayout) {
     marks(c, &view, mark, ink);
     let state_at = Rect::from_min_max(
         pos2(store.right() + theme::SPACE_M, inner.top()),
-        pos2(mark(2.0).left() - 4.0, inner.bottom()),
+        pos2(mark(3.0).left() - 4.0, inner.bottom()),
     );
     show_state(c, state_at, ink);
 }
@@ -81,6 +83,11 @@ fn marks(c: &mut Canvas<'_>, view: &LaneView, place: impl Fn(f32) -> Rect, ink: 
         let waiting = usize::try_from(printer.waiting).unwrap_or(usize::MAX);
         let icon = Icon::Printer;
         marked(c, place(2.0), icon, Action::PrintElsewhere, waiting, ink);
+    }
+    let open = usize::try_from(view.status.exceptions).unwrap_or(usize::MAX);
+    if open > 0 {
+        let icon = Icon::TriangleAlert;
+        marked(c, place(3.0), icon, Action::Exceptions, open, ink);
     }
 }
 
@@ -138,7 +145,10 @@ fn show_state(c: &mut Canvas<'_>, rect: Rect, ink: Color32) {
 
 /// Something that wants a person, with how much of it there is.
 fn marked(c: &mut Canvas<'_>, rect: Rect, icon: Icon, action: Action, count: usize, ink: Color32) {
-    let name = c.say(crate::commands::info(action).text);
+    let name = c.say(match action {
+        Action::Exceptions => "mark-exceptions",
+        _ => crate::commands::info(action).text,
+    });
     let (clicked, _) = c.touch(rect, name);
     c.icon(rect, icon, 21.0, ink);
     if count > 0 {
@@ -149,7 +159,7 @@ fn marked(c: &mut Canvas<'_>, rect: Rect, icon: Icon, action: Action, count: usi
         c.words(
             badge,
             Align2::CENTER_CENTER,
-            &count.to_string(),
+            &count.min(COUNT_MAX).to_string(),
             &font,
             c.look.on_choice,
             1,

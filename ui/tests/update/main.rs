@@ -484,7 +484,7 @@ fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter>",
         expect![[r#"
-        Supervisor's number?
+        Approver's number?
         > 1 Whole wheat bread 500 g
         due 2.85
         Refused: That needs a supervisor.
@@ -502,7 +502,7 @@ fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter> 201 <Enter> 3333 <Enter>",
         expect![[r#"
-        Supervisor's number?
+        Approver's number?
         > 1 Whole wheat bread 500 g
         due 2.85
         Refused: That number and PIN do not match.

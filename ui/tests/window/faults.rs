@@ -97,6 +97,19 @@ fn f10_f23_nothing_moves_for_an_approval_or_head_office() {
 }
 
 #[test]
+fn an_open_exception_is_announced_and_moves_nothing() {
+    let mut desk = Desk::signed_in();
+    desk.play("-Waiting for a manager");
+    let before = places(&desk);
+    desk.set(|inside| inside.exceptions = 1);
+    assert!(before.is_subset(&places(&desk)));
+    desk.play("F9, [Sign out], 401, Enter, 4444, Enter, [Waiting for a manager], +A balance was overspent");
+    desk.play("Enter, +Gift card G-1 was overspent., [Put right]");
+    desk.set(|inside| inside.exceptions = 0);
+    desk.play("-Waiting for a manager");
+}
+
+#[test]
 fn f11_closing_asks_first() {
     let mut desk = Desk::signed_in();
     desk.take(Message::CloseAsked);

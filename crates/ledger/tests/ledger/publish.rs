@@ -246,3 +246,21 @@ fn a_manager_takes_what_was_held_back_unless_it_has_changed_again() {
         );
     }
 }
+
+#[test]
+fn held_back_settings_in_another_currency_are_refused_and_stay_to_be_decided() {
+    let mut shop = with_rule(RecordKind::Settings, ConflictRule::Ask);
+    let in_euros = catalog::Settings {
+        currency: money::Currency::EUR,
+        ..Default::default()
+    };
+    published_at(&mut shop, 50, vec![Record::Settings(in_euros)]);
+    changed_at(&mut shop, 100, vec![milk(100)]);
+
+    let Outcome::Refused { reason } = takes_published(&mut shop) else {
+        panic!("dollars and euros were mixed");
+    };
+    assert!(reason.contains("prices are in USD"), "{reason}");
+    assert_eq!(shop.view().open_exceptions().unwrap(), 1);
+    assert_eq!(shop.view().held_back(1).unwrap().len(), 1);
+}

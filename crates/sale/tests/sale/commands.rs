@@ -269,7 +269,7 @@ fn overriding_a_price() {
     );
     check(manager, "price 1 0", "line 1 now at 0.00 by 103: dented");
     let refusal = refuse(MILK, "price 1 0.99", "needs a supervisor");
-    assert!(refusal.hint().contains("supervisor"));
+    assert!(refusal.to_string().contains("supervisor") && refusal.hint().contains("approve"));
     for (price, words) in [
         ("-1", "is negative"),
         ("0.999", "decimal places"),
