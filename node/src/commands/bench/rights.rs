@@ -169,7 +169,10 @@ fn limited_scans() -> anyhow::Result<[Figure; 3]> {
 async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration> {
     tokio::time::sleep(PAUSE).await;
     let began = Instant::now();
-    done(client, command).await?;
+    // A grant can come too late, as when a disk stalls. The cashier tries again, and that is part of the time.
+    if done(client, command.clone()).await.is_err() {
+        done(client, command).await?;
+    }
     Ok(began.elapsed())
 }
 
