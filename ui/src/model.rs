@@ -304,6 +304,11 @@ impl Model {
         view.is_some_and(|view| view.register.cashier.is_some())
     }
 
+    /// The role of whoever is signed in.
+    pub fn role(&self) -> Option<catalog::Role> {
+        Some(self.view.as_ref()?.register.cashier.as_ref()?.role)
+    }
+
     /// Whether the lane must not sell.
     pub fn is_stopped(&self) -> bool {
         let view = self.view.as_ref();

@@ -45,7 +45,7 @@ pub(super) fn act(model: &mut Model, action: Action) {
         Action::NameItem => name_item(model),
         Action::Why => lists::open_list(model, ListOf::Why, Query::Why),
         Action::TakeOver => lists::open_list(model, ListOf::OpenSales, Query::OpenSales),
-        Action::Exceptions => lists::open_list(model, ListOf::Exceptions, Query::Exceptions),
+        Action::Exceptions => lists::exceptions(model),
         Action::Purchases => match customer_number(model) {
             Some(customer) => {
                 lists::open_list(model, ListOf::Purchases, Query::Purchases { customer })

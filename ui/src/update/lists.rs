@@ -1,8 +1,9 @@
 //! Lists to choose from, and what is looked for while it is typed.
 
 use api::Query;
+use catalog::Role;
 
-use super::{ask, open};
+use super::{ask, open, tell};
 use crate::commands::{Action, Situation};
 use crate::entry::{ItemEntry, is_barcode, parse};
 use crate::model::Model;
@@ -126,6 +127,14 @@ pub(super) fn slips(model: &mut Model) {
     open_list(model, ListOf::Slips, Query::Slips);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.takes_only = true;
+    }
+}
+
+/// Everybody sees the mark in the bar, but only a manager sees what it stands for.
+pub(super) fn exceptions(model: &mut Model) {
+    match model.role() {
+        Some(Role::Manager) => open_list(model, ListOf::Exceptions, Query::Exceptions),
+        _ => tell(model, "told-exceptions", &[], "told-exceptions-hint"),
     }
 }
 

@@ -192,7 +192,7 @@ fn exception(open: api::OpenException) -> ListRow {
         title: open.headline.clone(),
         detail: cut.map_or_else(
             || open.about.clone(),
-            |(at, _)| format!("{} …", &open.about[..at]),
+            |(at, _)| format!("{}…", open.about[..at].trim_end_matches([',', '.', ':'])),
         ),
         amount: String::new(),
         pick: Pick::Settle(open),

@@ -95,12 +95,7 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
     let rows: Vec<_> = menu.rows().collect();
     let columns = if rows.len() > 12 { 4 } else { 3 };
     let high = rows.len().div_ceil(columns).max(3);
-    let role = c
-        .model
-        .view
-        .as_ref()
-        .and_then(|view| view.register.cashier.as_ref())
-        .map(|who| who.role);
+    let role = c.model.role();
     for (i, (place, row)) in grid(body, columns, high).zip(&rows).enumerate() {
         if row.is_exclusive && role < Some(row.role) {
             continue;

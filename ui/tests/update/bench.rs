@@ -60,6 +60,12 @@ impl Bench {
         bench
     }
 
+    pub fn manager() -> Bench {
+        let mut bench = Bench::new();
+        bench.run("401 <Enter> 4444 <Enter>");
+        bench
+    }
+
     pub fn take(&mut self, message: Message) {
         for effect in update(&mut self.model, message) {
             match effect {

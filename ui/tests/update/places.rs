@@ -185,6 +185,8 @@ fn every_command_and_every_query_has_its_place() {
             Bench::first_run()
         } else if is_asked {
             Bench::signed_in()
+        } else if matches!(*name, "exceptions" | "settle") {
+            Bench::manager()
         } else {
             Bench::supervisor()
         };

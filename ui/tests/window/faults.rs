@@ -103,6 +103,7 @@ fn an_open_exception_is_announced_and_moves_nothing() {
     let before = places(&desk);
     desk.set(|inside| inside.exceptions = 1);
     assert!(before.is_subset(&places(&desk)));
+    desk.play("[Waiting for a manager], +Ask one to sign in, -overspent");
     desk.play("F9, [Sign out], 401, Enter, 4444, Enter, [Waiting for a manager], +A balance was overspent");
     desk.play("Enter, +Gift card G-1 was overspent., [Put right]");
     desk.set(|inside| inside.exceptions = 0);
