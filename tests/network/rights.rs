@@ -228,6 +228,9 @@ fn what_is_ordered_or_has_a_serial_number_is_sold_once() {
             panic!("no slip");
         };
         one.imports("items", "item_id,ask_serial\ntv,yes\n").await;
+        // By default a serial number whose grant is late is sold at a recorded risk, and on a busy machine it can be late.
+        one.imports("settings", "[cut_off]\nrules = { serial = 'refuse' }")
+            .await;
         store.settle().await;
         other.sells("scan kettle / cash").await;
         other.does("scan kettle").await;
