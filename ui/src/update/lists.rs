@@ -1,10 +1,9 @@
 //! Lists to choose from, and what is looked for while it is typed.
 
 use api::Query;
-use catalog::Role;
 
 use super::{ask, open, tell};
-use crate::commands::{Action, Situation};
+use crate::commands::{Action, Situation, info};
 use crate::entry::{ItemEntry, is_barcode, parse};
 use crate::model::Model;
 use crate::panel::{ListOf, ListRow, Listing, Panel, Pick};
@@ -132,9 +131,9 @@ pub(super) fn slips(model: &mut Model) {
 
 /// Everybody sees the mark in the bar, but only a manager sees what it stands for.
 pub(super) fn exceptions(model: &mut Model) {
-    match model.role() {
-        Some(Role::Manager) => open_list(model, ListOf::Exceptions, Query::Exceptions),
-        _ => tell(model, "told-exceptions", &[], "told-exceptions-hint"),
+    match model.role() >= Some(info(Action::Exceptions).role) {
+        true => open_list(model, ListOf::Exceptions, Query::Exceptions),
+        false => tell(model, "told-exceptions", &[], "told-exceptions-hint"),
     }
 }
 

@@ -2,14 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
+use api::{CommandRequest, Problem};
 use clap::Args;
 use demo::processes::LaneProcess;
 use figures::{Figure, machine, table};
 use futures::future::try_join_all;
 use lane_http::LaneClient;
 use ledger::{Grant, Wallet};
-use sale::{Command, Event, PayWith, Right, Rights, Scarce};
+use sale::{Command, Event, PayWith, Refusal, Right, Rights, Scarce};
 use serde_json::json;
 
 use super::promotions::compiled;
@@ -170,8 +171,14 @@ async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration
     tokio::time::sleep(PAUSE).await;
     let began = Instant::now();
     // A grant can come too late, as when a disk stalls. The cashier tries again, and that is part of the time.
-    if done(client, command.clone()).await.is_err() {
-        done(client, command).await?;
+    let request = CommandRequest { id: None, command };
+    match client.command(&request).await? {
+        Ok(_) => {}
+        Err(Problem::Refused {
+            refusal: Refusal::NotConfirmed { .. },
+            ..
+        }) => drop(done(client, request.command).await?),
+        Err(problem) => bail!("a command was not carried out: {problem:?}"),
     }
     Ok(began.elapsed())
 }
