@@ -482,7 +482,9 @@ struct Exception {
     lane: Option<LaneId>,
     /// The entry of that lane's journal.
     seq: Option<Seq>,
-    /// In the language of the store.
+    /// What happened, in a few words.
+    headline: String,
+    /// In the language of the store, like the headline.
     message: String,
 }
 
@@ -495,6 +497,7 @@ impl Exception {
             index: record.index,
             lane: record.lane,
             seq: record.seq,
+            headline: record.kind.headline().said(language).to_owned(),
             message: record.message.said(language),
         }
     }

@@ -63,8 +63,9 @@ pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
 }
 
 fn describe(exception: &Value) -> String {
-    let message = exception["message"].as_str().unwrap_or_default();
-    let mut text = format!("{}. {message}", exception["number"]);
+    let [headline, message] =
+        ["headline", "message"].map(|part| exception[part].as_str().unwrap_or_default());
+    let mut text = format!("{}. {headline}\n   {message}", exception["number"]);
     if let Ok(Settlement { by, at, decision }) =
         serde_json::from_value(exception["settled"].clone())
     {
