@@ -602,7 +602,7 @@ impl Driver {
 }
 
 /// Both directions between one lane and others.
-fn around(peer: &PeerId, others: &[PeerId]) -> Vec<(PeerId, PeerId)> {
+pub(crate) fn around(peer: &PeerId, others: &[PeerId]) -> Vec<(PeerId, PeerId)> {
     let others = others.iter().filter(|other| *other != peer);
     others
         .flat_map(|other| [(peer.clone(), other.clone()), (other.clone(), peer.clone())])

@@ -630,6 +630,13 @@ pub const MUTANTS: &[Mutant] = &[
         "a sale is taken over without its card payment in doubt",
     ),
     mutant(
+        "stray-charge-kept",
+        "take-over",
+        60,
+        12,
+        "a card that was charged after its sale was taken over stays charged",
+    ),
+    mutant(
         "take-over-loses-a-scan",
         "take-over",
         60,

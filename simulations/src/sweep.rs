@@ -29,6 +29,8 @@ pub const MARKS: &[&str] = &[
     "a right is denied",
     "a share is returned",
     "a share is topped up",
+    "a stray charge is reversed",
+    "a terminal is not asked for a sale that was taken over",
 ];
 
 /// What is swept.

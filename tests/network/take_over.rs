@@ -132,6 +132,43 @@ fn a_card_payment_that_two_lanes_made_a_receipt_of_counts_once() {
 }
 
 #[test]
+fn a_card_that_the_old_lane_charged_too_late_gets_its_money_back() {
+    runtime().block_on(async {
+        let Some(mut store) = Store::with_kettles().await else {
+            return;
+        };
+        let terminal = with_terminal(&mut store, 0, &[]).await;
+        let (old, taker) = (&store.lanes[0], &store.lanes[1]);
+        old.does("scan kettle x 2").await;
+        store.settle().await;
+        store.cut(0);
+        store.wait_apart(0).await;
+        old.does("with card 9.60").await;
+        old.wait_register("the card has paid", |register| {
+            register.cards.open.is_none()
+        })
+        .await;
+        let receipt = taker.sells("take over 1 / cash").await;
+        assert!(
+            matches!(receipt.tenders[..], [Tender::Cash { .. }]),
+            "{receipt:?}"
+        );
+        assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
+
+        store.lan.heal();
+        let healed = Instant::now();
+        while taker.json("/v1/exceptions").await[0]["settled"]["by"] != "rule" {
+            assert!(healed.elapsed() < LIMIT, "{}", taker.to_look_at().await);
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+        println!("the charge is reversed after {:?}", healed.elapsed());
+        assert!(matches!(&terminal.charges()[..], [only] if only.reversed));
+        assert_eq!(taker.to_look_at().await, NOTHING);
+        store.assert_sound().await;
+    });
+}
+
+#[test]
 fn a_lane_that_stays_away_is_reported_and_one_that_returns_gives_the_sale_up() {
     runtime().block_on(async {
         let Some(mut store) = Store::with_kettles().await else {

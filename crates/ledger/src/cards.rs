@@ -35,8 +35,11 @@ impl Rules<'_, '_> {
                 ask,
                 answer,
                 late: true,
-                ..
+                at,
             } => {
+                if self.stray_answered(entry.lane, ask, answer, *at)? {
+                    return Ok(());
+                }
                 let is_shared = crate::StoreView::new(self.tables).is_card_shared(ask)?;
                 let Some(found) = found(ask, answer, is_shared) else {
                     return Ok(());
@@ -49,6 +52,7 @@ impl Rules<'_, '_> {
                 let message = asked(ask).and(answered.note()).and(found);
                 self.exception(ExceptionKind::CardFound, Some(entry), message)
             }
+            Event::CardAsked { ask } => self.stray_asked(entry.lane, ask),
             Event::CardCharged { stored, answer, .. } => self.charged(entry, stored, answer),
             _ => Ok(()),
         }

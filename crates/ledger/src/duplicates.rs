@@ -8,7 +8,7 @@ use sale::{Duplicate, LaneId, Receipt, Tender, credit_note_label};
 
 use crate::apply::Rules;
 use crate::store::row;
-use crate::{Entry, ExceptionKind, ExceptionRecord, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, StoreView, Table, TableError};
 
 fn key(lane: LaneId) -> Vec<u8> {
     [b"duplicates/".as_slice(), &lane.0].concat()
@@ -107,23 +107,23 @@ impl Rules<'_, '_> {
         };
         waiting.remove(&number);
         self.put(Table::Meta, &key(lane), &waiting)?;
-        let Some(mut record) =
-            row::<ExceptionRecord>(self.tables, Table::Exception, &number.to_be_bytes())?
-        else {
-            return Ok(());
-        };
-        record.message = record
-            .message
-            .and(exception::DuplicateVoided { receipt: &void.id }.note());
+        self.add_to_exception(
+            number,
+            exception::DuplicateVoided { receipt: &void.id }.note(),
+        )?;
         for tender in &void.tenders {
-            if let Tender::StoreCredit { number, amount } = tender {
+            if let Tender::StoreCredit {
+                number: note,
+                amount,
+            } = tender
+            {
                 let credited = exception::Credited {
-                    number: credit_note_label(number),
+                    number: credit_note_label(note),
                     amount: -*amount,
                 };
-                record.message = record.message.and(credited.note());
+                self.add_to_exception(number, credited.note())?;
             }
         }
-        self.put(Table::Exception, &number.to_be_bytes(), &record)
+        Ok(())
     }
 }

@@ -22,7 +22,7 @@ pub struct Settlement {
 }
 
 impl Settlement {
-    pub const BY_RULE: &str = "rule";
+    pub const BY_RULE: &str = sale::BY_RULE;
 }
 
 impl ExceptionKind {
@@ -55,6 +55,7 @@ impl ExceptionKind {
             Self::RightsStranded => headline::RIGHTS_STRANDED,
             Self::FinishedTwice => headline::FINISHED_TWICE,
             Self::PaymentsDiffer => headline::PAYMENTS_DIFFER,
+            Self::StrayCharge => headline::STRAY_CHARGE,
             Self::StockBelowZero => headline::STOCK_BELOW_ZERO,
             Self::RecordConflict => headline::RECORD_CONFLICT,
             Self::DayClosedWithout => headline::DAY_CLOSED_WITHOUT,
@@ -109,6 +110,16 @@ impl Rules<'_, '_> {
         };
         self.put(Table::Exception, &number.to_be_bytes(), &record)?;
         Ok(number)
+    }
+
+    /// Adds to an exception what has happened since.
+    pub(crate) fn add_to_exception(&mut self, number: u64, more: Note) -> Result<(), TableError> {
+        let key = number.to_be_bytes();
+        let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
+            return Ok(());
+        };
+        record.message = record.message.and(more);
+        self.put(Table::Exception, &key, &record)
     }
 
     /// Reports a wrong clock, unless it is before a person already.

@@ -32,6 +32,7 @@ mod signing;
 mod stock;
 mod store;
 mod stranded;
+mod stray_charges;
 mod tables;
 mod tentative;
 mod transfers;

@@ -4,8 +4,8 @@ use catalog::Reference;
 use i18n::exception;
 use money::Money;
 use sale::{
-    CardAnswer, CardWork, Cart, CartId, Event, LaneId, OpenSale, Receipt, Register, Right,
-    TakenFrom, Tender, evolve,
+    CardAnswer, CardTransaction, CardWork, Cart, CartId, Event, LaneId, OpenSale, Receipt,
+    Register, Right, StrayCharge, TakenFrom, Tender, evolve,
 };
 use serde::{Deserialize, Serialize};
 
@@ -28,17 +28,51 @@ pub(crate) struct OpenSaleRecord {
 /// A take-over, and what each side counted as paid at the old lane, in minor units.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct HandoverRecord {
-    from: u32,
+    cart: CartId,
+    from: TakenFrom,
     to: u32,
     counted_minor: i64,
     /// The tenders that came along.
     tenders: Vec<Tender>,
-    /// Whether a request to the card terminal came along.
-    has_card: bool,
     /// Whether the new lane has yet to hear from the card terminal.
     awaits_card: bool,
-    /// Known once the old lane has given the sale up.
-    paid_minor: Option<i64>,
+    /// The charge that it heard of then.
+    inherited: Option<CardTransaction>,
+    /// Whether a third lane, or a person, may count a charge that the new lane does not.
+    is_unclear: bool,
+    /// The old lane's tenders, from when it gives the sale up until they are compared.
+    kept: Option<Vec<Tender>>,
+}
+
+impl HandoverRecord {
+    /// Whether the new lane counts a card payment.
+    fn counts(&self, charge: &CardTransaction) -> bool {
+        let is_it = |tender: &Tender| matches!(tender, Tender::Card { card, .. } if card.approval.transaction == *charge);
+        self.inherited.as_ref() == Some(charge) || self.tenders.iter().any(is_it)
+    }
+
+    /// Takes out of `kept` the charges that only the old lane has, as far as the customer has paid too much.
+    fn take_strays(&self, kept: &mut Vec<Tender>) -> Vec<StrayCharge> {
+        let mut excess = paid_minor(kept).saturating_sub(self.counted_minor);
+        let mut strays = Vec::new();
+        kept.retain(|tender| match tender {
+            Tender::Card { amount, card }
+                if (1..=excess).contains(&amount.minor())
+                    && !self.is_unclear
+                    && !tender.is_charged_later()
+                    && !self.counts(&card.approval.transaction) =>
+            {
+                excess -= amount.minor();
+                strays.push(StrayCharge {
+                    cart: self.cart,
+                    card: card.as_ref().clone(),
+                });
+                false
+            }
+            _ => true,
+        });
+        strays
+    }
 }
 
 /// How a sale ended first.
@@ -76,7 +110,7 @@ impl StoreView<'_> {
     /// Whether two lanes have asked the terminal about a request, so that either may have counted it.
     pub fn is_card_shared(&self, ask: &sale::CardAsk) -> Result<bool, TableError> {
         let first = self.handover(&ask.cart.handover(0))?;
-        Ok(ask.inherited.is_some() || first.is_some_and(|record| record.has_card))
+        Ok(ask.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
     }
 
     /// A lane's open sale, unless it was taken over.
@@ -156,14 +190,14 @@ impl Rules<'_, '_> {
             }
             Event::Surrendered { open: cart, .. } => {
                 self.compare(entry, &cart.handover(), |record| {
-                    record.paid_minor = Some(paid_minor(&cart.tenders))
+                    record.kept = Some(cart.tenders.clone())
                 })?;
                 open = None;
             }
             Event::CartVoided { cart, .. } => match open.take().filter(|open| open.is_taken) {
-                Some(old) => {
-                    self.compare(entry, &old.handover, |record| record.paid_minor = Some(0))?
-                }
+                Some(old) => self.compare(entry, &old.handover, |record| {
+                    record.kept = Some(Vec::new())
+                })?,
                 None => self.given_up(entry, *cart)?,
             },
             Event::Suspended { .. } => open = None,
@@ -218,6 +252,7 @@ impl Rules<'_, '_> {
                 first,
                 second: to,
             };
+            self.compare(entry, name, |record| record.is_unclear = true)?;
             return self.exception(ExceptionKind::ResumedTwice, Some(entry), twice.note());
         }
         if let Some(mut old) = store
@@ -233,14 +268,22 @@ impl Rules<'_, '_> {
             self.put(Table::OpenSale, &from.lane.0, &old)?;
             self.no_longer_stranded(from.lane, entry)?;
         }
+        // A request that is passed on before its answer is known has two more lanes that may count it.
+        if let Some(earlier) = cart.turn.checked_sub(2).filter(|_| from.has_card) {
+            self.compare(entry, &cart.id.handover(earlier), |record| {
+                record.is_unclear |= record.awaits_card
+            })?;
+        }
         let record = HandoverRecord {
-            from: from.number,
+            cart: cart.id,
+            from: from.clone(),
             to,
             counted_minor: paid_minor(&cart.tenders),
             tenders: cart.tenders.clone(),
-            has_card: from.has_card,
             awaits_card: from.has_card,
-            paid_minor: None,
+            inherited: None,
+            is_unclear: false,
+            kept: None,
         };
         self.put(Table::Handover, name.as_bytes(), &record)
     }
@@ -266,11 +309,16 @@ impl Rules<'_, '_> {
         self.compare(entry, &inherited.handover, |record| {
             if std::mem::take(&mut record.awaits_card) {
                 record.counted_minor = record.counted_minor.saturating_add(minor);
+                record.is_unclear |= answer.is_none();
+                if let Some(CardAnswer::Approved { approval }) = answer {
+                    record.inherited = Some(approval.transaction.clone());
+                }
             }
         })
     }
 
-    /// Once both sides of a take-over have reported, tells a person of money that only one of them knows.
+    /// Once both sides of a take-over have reported, finds the money that only one of them knows of. A card charge at the
+    /// old lane is reversed; anything else goes to a person.
     fn compare(
         &mut self,
         entry: &Entry,
@@ -283,18 +331,21 @@ impl Rules<'_, '_> {
         };
         let currency = store.settings().currency;
         report(&mut record);
-        if let Some(paid) = record.paid_minor.take_if(|_| !record.awaits_card)
-            && paid != record.counted_minor
-        {
-            let [paid, counted] =
-                [paid, record.counted_minor].map(|minor| Money::from_minor(minor, currency));
-            let differs = exception::PaymentsDiffer {
-                from: record.from,
-                to: record.to,
-                paid,
-                counted,
-            };
-            self.exception(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
+        if let Some(mut kept) = record.kept.take_if(|_| !record.awaits_card) {
+            for charge in record.take_strays(&mut kept) {
+                self.stray_found(entry, (record.from.lane, record.to), charge)?;
+            }
+            let [paid, counted] = [paid_minor(&kept), record.counted_minor]
+                .map(|minor| Money::from_minor(minor, currency));
+            if paid != counted {
+                let differs = exception::PaymentsDiffer {
+                    from: record.from.number,
+                    to: record.to,
+                    paid,
+                    counted,
+                };
+                self.exception(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
+            }
         }
         self.put(Table::Handover, name.as_bytes(), &record)
     }
@@ -345,7 +396,7 @@ impl Rules<'_, '_> {
             .map(|id| id.split('-').next().and_then(|number| number.parse().ok()));
         for turn in 0.. {
             match store.handover(&receipt.cart.handover(turn))? {
-                Some(record) if !lanes.contains(&Some(record.from)) => {}
+                Some(record) if !lanes.contains(&Some(record.from.number)) => {}
                 Some(record) => return self.duplicate(entry, (first, receipt), record.tenders),
                 // A slip that was resumed twice has been reported as such.
                 None if turn == 0 => break,

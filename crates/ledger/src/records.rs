@@ -369,6 +369,8 @@ pub enum ExceptionKind {
     FinishedTwice,
     /// A sale was taken over, and the old lane took or returned money that the new one does not know of.
     PaymentsDiffer,
+    /// A sale was taken over, and the old lane charged a card for it before it knew. It reverses the charge.
+    StrayCharge,
     /// The last piece in stock was sold, and then another.
     StockBelowZero,
     /// Head office published what the store had changed itself, see [`catalog::ConflictRule`].

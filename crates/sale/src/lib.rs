@@ -106,7 +106,9 @@ pub use signing::{Signature, SignatureChain, Signed, Signing, SigningInput, sign
 pub use stock::{StockMove, StockWork};
 pub use store_queries::{NoOtherLanes, StoreQueries};
 pub use suspend::{DocumentKind, SavedDocument};
-pub use take_over::{InheritedAsk, OpenSale, TakenFrom, surrender};
+pub use take_over::{
+    BY_RULE, InheritedAsk, OpenSale, StrayCharge, TakenFrom, reverse_stray, surrender,
+};
 pub use tally::{CountSum, Sum, Sums, Tally};
 pub use tax::{PartTotal, TaxDetail, TaxRules};
 pub use tender::PayWith;

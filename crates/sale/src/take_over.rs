@@ -2,7 +2,7 @@
 //!
 //! The sale is rebuilt from that lane's journal and resumed like a suspended one. A request to a card terminal that
 //! was under way comes along, and its terminal is asked for the outcome before anything else can happen. The old
-//! lane gives the sale up as soon as it learns of this.
+//! lane gives the sale up as soon as it learns of this, and reverses what it charged to a card before it knew.
 
 use catalog::Permission;
 use schemars::JsonSchema;
@@ -10,7 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::decide::Decision;
 use crate::people::Who;
-use crate::{CardAnswer, CardAsk, Cart, CartId, Context, Event, LaneId, Refusal, Register, drawer};
+use crate::{
+    CardAnswer, CardAsk, CardPaid, CardWork, Cart, CartId, Context, Event, LaneId, Refusal,
+    Register, drawer,
+};
+
+/// Stands for the employee in what a rule does without anybody's command.
+pub const BY_RULE: &str = "rule";
 
 /// The open sale of a lane, as another lane knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +45,13 @@ pub struct InheritedAsk {
     pub number: u64,
     /// See [`Cart::handover`].
     pub handover: String,
+}
+
+/// A card payment that a lane took for a sale that another lane had taken over without it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StrayCharge {
+    pub cart: CartId,
+    pub card: CardPaid,
 }
 
 impl CartId {
@@ -134,4 +147,26 @@ pub fn surrender(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
         to,
         at: ctx.now,
     }))
+}
+
+/// Asks the terminal that made a stray charge to reverse it. No sale waits for the answer.
+pub fn reverse_stray(register: &Register, stray: &StrayCharge, ctx: &Context<'_>) -> Decision {
+    ctx.terminal.ok_or(Refusal::NoTerminal)?;
+    let StrayCharge { cart, card } = stray.clone();
+    let ask = Box::new(CardAsk {
+        number: register.cards.asked + 1,
+        cart,
+        terminal: card.terminal,
+        route: card.route,
+        inherited: None,
+        work: CardWork::Reverse {
+            amount: card.approval.amount,
+            original: card.approval.transaction,
+            tender: None,
+            of: None,
+        },
+        by: BY_RULE.into(),
+        at: ctx.now,
+    });
+    Ok(vec![Event::CardAsked { ask }])
 }

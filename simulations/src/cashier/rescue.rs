@@ -1,8 +1,9 @@
-//! A lane dies or freezes at some step of a sale, and the customer goes on at another.
+//! A lane dies, freezes or is cut off at some step of a sale, and the customer goes on at another.
 
 use std::time::Duration;
 
 use ledger::{ExceptionKind, StoreView};
+use providers::PeerId;
 use sale::{Command, Event, PayWith, Tender};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
@@ -11,6 +12,7 @@ use super::paying::{cash, paid_with};
 use super::{LOOK_EVERY, SimCashier};
 use crate::checks::Check;
 use crate::customers::{Stranded, Visit};
+use crate::faults::around;
 use crate::store::Death;
 use crate::timeline::Strike;
 
@@ -22,6 +24,16 @@ const REPORTED_WITHIN: Duration = Duration::from_secs(40);
 const BACK_WITHIN: Duration = Duration::from_secs(8);
 /// Sales that nobody takes over before the store reports them.
 const FORGOTTEN_PERMILLE: u64 = 80;
+
+/// Lanes that are cut off and then take a card, of which the lane that takes the sale over knows nothing.
+const CUT_OFF_PERMILLE: u64 = 150;
+
+fn card(amount: Option<&str>) -> Command {
+    Command::Tender {
+        with: PayWith::Card { tip: None },
+        amount: amount.map(str::to_owned),
+    }
+}
 
 impl SimCashier {
     pub(super) async fn doomed_sale(&mut self) {
@@ -39,18 +51,7 @@ impl SimCashier {
             .send_elsewhere(&self.slot.name, &mut self.dice, Visit::Rescue(free));
         let Ok(helper) = helper.await else { return };
         let paid_minor = self.up_to_some_step().await;
-
-        let freezes = self.dice.chance(300);
-        let what = if freezes { "freeze" } else { "power-cut" }.to_owned();
-        let strike = store.timeline.strike(Strike {
-            what,
-            lanes: vec![self.slot.number()],
-            ..Strike::default()
-        });
-        match freezes {
-            true => store.freeze(&self.slot),
-            false => store.kill(&self.slot, Death::PowerCut),
-        }
+        let (strike, cuts) = self.fails().await;
         if paid_minor > 0 && !*self.closing.borrow() && self.dice.chance(FORGOTTEN_PERMILLE) {
             self.is_reported().await;
         }
@@ -66,8 +67,11 @@ impl SimCashier {
         }));
         let _ = told.await;
         sleep(Duration::from_millis(self.dice.between(1_100, 3_000))).await;
+        cuts.iter()
+            .for_each(|(from, to)| store.fabric.mend(from, to));
         store.thaw(&self.slot);
         store.start(&self.slot).await;
+        store.announce_again();
         store.timeline.strike_over(strike);
         sleep(BACK_WITHIN).await;
         if self
@@ -91,10 +95,6 @@ impl SimCashier {
         for _ in 0..self.dice.between(0, 3) {
             self.scan(None).await;
         }
-        let card = |amount: Option<&str>| Command::Tender {
-            with: PayWith::Card { tip: None },
-            amount: amount.map(str::to_owned),
-        };
         let has_terminal = self.store.scenario.every_tender;
         let credit = self
             .store
@@ -115,6 +115,30 @@ impl SimCashier {
             .process()
             .and_then(|process| process.lane.working().cart?.paid());
         sleep(COPIED_WITHIN).await;
+        paid.map_or(0, money::Money::minor)
+    }
+
+    /// Takes the lane away from the store, perhaps in a card payment. Answers the strike, and the links that it cut.
+    async fn fails(&mut self) -> (usize, Vec<(PeerId, PeerId)>) {
+        let store = self.store.clone();
+        let number = self.slot.number();
+        let strike = |what: &str| {
+            store.timeline.strike(Strike {
+                what: what.to_owned(),
+                lanes: vec![number],
+                ..Strike::default()
+            })
+        };
+        let has_terminal = store.scenario.every_tender;
+        if has_terminal && self.dice.chance(CUT_OFF_PERMILLE) {
+            let peers = Vec::from_iter(store.slots().iter().map(|slot| slot.place.clone()));
+            let (strike, cuts) = (strike("cut"), around(&self.slot.place, &peers));
+            store.timeline.note(&self.slot.name, "is cut off");
+            cuts.iter()
+                .for_each(|(from, to)| store.fabric.cut(from, to));
+            self.must(card(Some("5.00"))).await;
+            return (strike, cuts);
+        }
         if has_terminal && self.dice.chance(600) {
             // No terminal answers within 100 ms, so the sale is not finished here.
             let (amount, most_ms) =
@@ -124,7 +148,13 @@ impl SimCashier {
             self.must(card(amount)).await;
             sleep(Duration::from_millis(self.dice.between(0, most_ms))).await;
         }
-        paid.map_or(0, money::Money::minor)
+        let freezes = self.dice.chance(300);
+        let strike = strike(if freezes { "freeze" } else { "power-cut" });
+        match freezes {
+            true => store.freeze(&self.slot),
+            false => store.kill(&self.slot, Death::PowerCut),
+        }
+        (strike, Vec::new())
     }
 
     async fn is_reported(&self) {

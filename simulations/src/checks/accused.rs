@@ -109,6 +109,8 @@ fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             strikes.iter().any(|strike| strike.what.contains("clock"))
                 || store.scenario.clocks.offset_ms_max > 120_000
         }
+        // That the charge is on no receipt, and is reversed, is held against the terminals by `charged-once`.
+        ExceptionKind::StrayCharge => struck("freeze") || struck("cut"),
         ExceptionKind::RecordConflict => struck("hq-publishes") && struck("new-prices"),
         // Nothing is delivered here, so only goods that came back twice are ever in stock.
         ExceptionKind::StockBelowZero => store.scenario.takes_risks,

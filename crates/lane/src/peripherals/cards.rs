@@ -18,7 +18,7 @@ use devices::nexo::TerminalStyle;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::SharedClock;
-use sale::{CardAnswer, CardAsk, CardOpen, CardStored, Cards, Register};
+use sale::{CardAnswer, CardAsk, CardOpen, CardStored, Cards, Cart, Refusal, Register};
 use storage::StateReader;
 
 use crate::register::RegisterHandle;
@@ -180,16 +180,24 @@ impl CardTerminalActor {
                 true => TerminalReach::Perhaps,
                 false => TerminalReach::Never,
             };
-            let (terminal, style, mut copies) =
-                (self.terminal.clone(), self.style(), self.copies.clone());
             self.heard.insert(ask.number, Duration::MAX);
+            let is_new_for_sale = heard == TerminalReach::Never && register.cards.open.is_some();
+            let cart = register.cart.as_ref().filter(|_| is_new_for_sale);
+            let (terminal, style) = (self.terminal.clone(), self.style());
+            let taker = self.wait_to_ask(seq, cart.map(Cart::handover));
             return Some(Box::pin(async move {
-                // A lane that takes the sale over must know that the card may have been charged.
-                copies.has(seq).await;
-                (
-                    Asked::Question(ask.number),
-                    terminal.ask(&ask, heard, style).await,
-                )
+                let answer = match taker.await {
+                    Some(lane) => {
+                        planted::sometimes!(
+                            "a terminal is not asked for a sale that was taken over"
+                        );
+                        CardAnswer::Declined {
+                            reason: Refusal::TakenOver { lane }.said(style.language).0,
+                        }
+                    }
+                    None => terminal.ask(&ask, heard, style).await,
+                };
+                (Asked::Question(ask.number), answer)
             }));
         }
         if is_busy {
@@ -200,6 +208,31 @@ impl CardTerminalActor {
         Some(Box::pin(async move {
             (Asked::Stored(Box::new(stored)), answer.await)
         }))
+    }
+
+    /// Waits until the request at `seq` may go to the terminal. For a new request of the open sale, whose next take-over is
+    /// `handover`, it answers which lane has taken the sale over meanwhile.
+    fn wait_to_ask(
+        &self,
+        seq: ledger::Seq,
+        handover: Option<String>,
+    ) -> BoxFuture<'static, Option<u32>> {
+        let (mut copies, state, clock) =
+            (self.copies.clone(), self.state.clone(), self.clock.clone());
+        let (rights, began) = (self.register.sources.rights.clone(), clock.monotonic());
+        Box::pin(async move {
+            // A lane that takes the sale over must know that the card may have been charged.
+            copies.has(seq).await;
+            let handover = handover?;
+            if clock.monotonic() - began > STOOD_STILL {
+                rights.catch_up(CATCH_UP_LIMIT).await;
+            }
+            // A take-over that is missed here leaves a stray charge, which is reversed.
+            state
+                .read(|tables| StoreView::new(tables).taker(&handover))
+                .ok()?
+                .ok()?
+        })
     }
 
     /// How the store wants the terminal to be.

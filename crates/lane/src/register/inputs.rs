@@ -16,6 +16,8 @@ pub enum Input {
     Surrender,
     /// The store has found that a receipt of this lane is the second of its sale.
     Duplicate(sale::Duplicate),
+    /// It has found that this lane charged a card for a sale that had been taken over.
+    Stray(Box<sale::StrayCharge>),
     /// The card terminal says what became of the question with this number.
     Card {
         number: u64,
@@ -68,6 +70,7 @@ impl Input {
             | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
+            | Input::Stray(_)
             | Input::Prove { .. }
             | Input::Vouch { .. }
             | Input::Approved { .. } => None,
@@ -89,6 +92,7 @@ impl Input {
             Input::Duplicate(duplicate) => {
                 settled(sale::void_duplicate(register, duplicate, context), context)?
             }
+            Input::Stray(stray) => sale::reverse_stray(register, stray, context)?,
             Input::Signing(what) => signing(register, what.clone(), context.now),
             Input::Prove {
                 employee,
@@ -137,6 +141,7 @@ impl Input {
             | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
+            | Input::Stray(_)
             | Input::Approved { .. } => Vec::new(),
         }
     }

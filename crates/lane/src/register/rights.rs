@@ -189,7 +189,8 @@ impl RightsClient {
         timeout(self.core.clock.as_ref(), limit, current).await;
     }
 
-    /// Returns idle shares, asks ahead for those that run low, and gives up a sale that was taken over.
+    /// Returns idle shares, asks ahead for those that run low, gives up a sale that was taken over, and reverses
+    /// what was charged for it too late.
     pub async fn run(self, register: RegisterHandle) {
         let mut raft = self.core.consensus.status();
         loop {
@@ -234,7 +235,7 @@ impl RightsClient {
         if state.stopped.is_some() {
             return Ok(());
         }
-        let (is_taken, shares, wants) = self.core.state.read(|tables| {
+        let (is_taken, stray, shares, wants) = self.core.state.read(|tables| {
             let store = StoreView::new(tables);
             let taker = state
                 .register
@@ -243,14 +244,16 @@ impl RightsClient {
                 .map(|cart| store.taker(&cart.handover()))
                 .transpose()?;
             let mut wallet = self.wallet();
-            if store
+            // Only then does the store know of everything that this lane has done already.
+            let is_applied = store
                 .lane(lane)?
-                .is_some_and(|record| record.head == self.core.journal.head(lane))
-            {
+                .is_some_and(|record| record.head == self.core.journal.head(lane));
+            if is_applied {
                 wallet.forget_returned();
             }
             Ok::<_, TableError>((
                 taker.flatten().is_some(),
+                store.stray_charge(lane)?.filter(|_| is_applied),
                 wallet.review(&store, lane, self.now_ms())?,
                 wallet.top_ups(&store, self.now_ms())?,
             ))
@@ -263,6 +266,10 @@ impl RightsClient {
             planted::sometimes!("a lane learns that its sale was taken over");
             // If it fails, it is tried again with the next look.
             drop(register.decided(Input::Surrender).await);
+        }
+        if let Some(stray) = stray.filter(|_| !planted::is("stray-charge-kept")) {
+            planted::sometimes!("a stray charge is reversed");
+            drop(register.decided(Input::Stray(Box::new(stray))).await);
         }
         // The register writes this after any decision that has seen those shares.
         if !shares.is_empty()

@@ -20,5 +20,6 @@ mod returns;
 mod samples;
 mod shop;
 mod signing;
+mod take_over;
 mod tentative;
 mod voids;

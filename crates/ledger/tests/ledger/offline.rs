@@ -7,7 +7,7 @@ use sale::{
 
 use crate::shop::{DAY, Journal, Shop, at, completed, lane, receipt, usd};
 
-fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
+pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
     CardApproval {
         amount: usd(minor),
         tip: None,

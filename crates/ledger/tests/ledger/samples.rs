@@ -458,7 +458,7 @@ fn card_events() -> Vec<Event> {
 }
 
 /// A sale with all that one can have.
-fn full_cart(phase: CartPhase) -> Cart {
+pub fn full_cart(phase: CartPhase) -> Cart {
     Cart {
         offers: demands(),
         rights: vec![shares().remove(0).right],
