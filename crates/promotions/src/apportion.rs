@@ -1,6 +1,11 @@
 //! Apportions a discount over units, so that the parts sum to the whole and no unit goes below its floor.
 
+use smallvec::SmallVec;
+
 use crate::Spread;
+
+/// What the units of a share bear: discounts, and how many units take each.
+pub(crate) type Borne = SmallVec<[(i64, i64); 2]>;
 
 /// Equal units to apportion over.
 #[derive(Clone, Copy, Debug)]
@@ -16,8 +21,8 @@ pub(crate) struct Share {
 
 /// For each of the shares, discounts with the number of units that take them, larger discounts first. The
 /// discounts sum to `total`, or to all the room where that is less.
-pub(crate) fn apportion(total: i64, shares: &[Share], rule: Spread) -> Vec<Vec<(i64, i64)>> {
-    let mut parts: Vec<Vec<(i64, i64)>> = vec![Vec::new(); shares.len()];
+pub(crate) fn apportion(total: i64, shares: &[Share], rule: Spread) -> Vec<Borne> {
+    let mut parts: Vec<Borne> = vec![Borne::new(); shares.len()];
     let mut open: Vec<usize> = (0..shares.len())
         .filter(|at| shares[*at].count > 0 && shares[*at].room > 0 && shares[*at].weight > 0)
         .collect();
@@ -28,7 +33,7 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: Spread) -> Vec<Vec<(
         let over = |at: &usize| {
             left * i128::from(shares[*at].weight) / sum.max(1) > i128::from(shares[*at].room)
         };
-        let (full, rest): (Vec<usize>, Vec<usize>) = open.iter().partition(|at| over(at));
+        let full = Vec::from_iter(open.extract_if(.., |at| over(at)));
         if full.is_empty() {
             break;
         }
@@ -36,7 +41,6 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: Spread) -> Vec<Vec<(
             parts[at].push((shares[at].room, shares[at].count));
             left -= i128::from(shares[at].room) * i128::from(shares[at].count);
         }
-        open = rest;
     }
     let sum = weight_of(shares, &open);
     if sum > 0 {
@@ -82,7 +86,7 @@ fn order(
     let mut order = open.to_vec();
     match rule {
         Spread::LargestRemainder => {
-            order.sort_by_key(|&at| (-remainder(at), !shares[at].rewarded, at));
+            order.sort_unstable_by_key(|&at| (-remainder(at), !shares[at].rewarded, at));
         }
         Spread::Last => order.reverse(),
         Spread::First => {}
@@ -91,7 +95,7 @@ fn order(
 }
 
 /// One more minor unit each, for as many units as there are minor units left and room for them.
-fn one_more_each(share: &Share, own: i64, rest: &mut i128) -> Vec<(i64, i64)> {
+fn one_more_each(share: &Share, own: i64, rest: &mut i128) -> Borne {
     let more = match own < share.room {
         true => i128::from(share.count).min(*rest).max(0) as i64,
         false => 0,
@@ -101,17 +105,17 @@ fn one_more_each(share: &Share, own: i64, rest: &mut i128) -> Vec<(i64, i64)> {
 }
 
 /// The whole rest for one unit, as far as it has room.
-fn rest_to_one(share: &Share, own: i64, rest: &mut i128) -> Vec<(i64, i64)> {
+fn rest_to_one(share: &Share, own: i64, rest: &mut i128) -> Borne {
     let more = i128::from(share.room - own).min(*rest).max(0);
     *rest -= more;
     pieces([(own + more as i64, 1), (own, share.count - 1)])
 }
 
-fn bear_rest(share: &Share, parts: &mut Vec<(i64, i64)>, rest: &mut i128) {
+fn bear_rest(share: &Share, parts: &mut Borne, rest: &mut i128) {
     if *rest <= 0 {
         return;
     }
-    let mut borne = Vec::new();
+    let mut borne = Borne::new();
     for &(off, count) in parts.iter() {
         let room = i128::from(share.room - off);
         let whole = i64::try_from((*rest / room.max(1)).min(i128::from(count))).unwrap_or(count);
@@ -129,7 +133,7 @@ fn bear_rest(share: &Share, parts: &mut Vec<(i64, i64)>, rest: &mut i128) {
     *parts = borne;
 }
 
-fn pieces(pieces: [(i64, i64); 2]) -> Vec<(i64, i64)> {
+fn pieces(pieces: [(i64, i64); 2]) -> Borne {
     pieces.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 

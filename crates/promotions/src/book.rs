@@ -118,10 +118,12 @@ pub(crate) struct Glance {
     pub by_price: bool,
     /// Whether it gives one thing only.
     pub one_act: bool,
+    /// Whether all that it gives is one discount per unit, off the price so far, that adds up with no other.
+    pub is_simple: bool,
     /// Whether an earlier promotion always gives as much, so that this one changes no price.
     pub dominated: bool,
-    /// The place of the last promotion that it dominates; its own where there is none.
-    pub dominates: u32,
+    /// See [`Compiled::layer`].
+    pub layer: u32,
     /// The phases that it gives something in.
     phases: Phases,
 }
@@ -234,8 +236,7 @@ pub(crate) enum Amount {
 }
 
 impl Glance {
-    /// What there is to see of the promotion at this place.
-    fn of(promotion: &Compiled, place: u32) -> Glance {
+    fn of(promotion: &Compiled, book: &CompiledBook) -> Glance {
         let unconditional = promotion.schedule.when == Validity::default()
             && promotion.who == Customers::default()
             && promotion.place == Where::default()
@@ -277,8 +278,16 @@ impl Glance {
                 || (promotion.acts.iter())
                     .any(|act| goods(&act.what).any(Select::is_by_price) || is_of_all(&act.what)),
             one_act: promotion.acts.len() == 1,
+            is_simple: matches!(
+                promotion.acts[..],
+                [Act {
+                    what: What::Unit { .. },
+                    ..
+                }]
+            ) && promotion.of != Some(Of::List)
+                && book.combined_in(promotion).is_none(),
             dominated: false,
-            dominates: place,
+            layer: promotion.layer as u32,
             phases: Phases::of(promotion.acts.iter().map(|act| act.phase)),
         }
     }
@@ -430,6 +439,17 @@ impl CompiledBook {
 
     pub(crate) fn promotion(&self, index: usize) -> &Compiled {
         &self.promotions[index]
+    }
+
+    /// The group in which a promotion's discounts add up; `None` if a unit only gets the best one.
+    pub(crate) fn combined_in(&self, promotion: &Compiled) -> Option<usize> {
+        match (promotion.competing, promotion.layer) {
+            (Some(group), _) if self.competing[group] != Within::Best => Some(group),
+            (_, layer) if layer > 0 && self.layers[layer - 1] == Within::Add => {
+                Some(layer + self.competing.len())
+            }
+            _ => None,
+        }
     }
 
     pub(crate) fn glance(&self, index: usize) -> Glance {

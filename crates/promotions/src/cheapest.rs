@@ -70,7 +70,7 @@ fn rewarded(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
     let of: i64 = sizes.iter().map(|part| i64::from(part.units)).sum();
     let takes = |cell: &Cell| {
         let open = !cell.closed && cell.room() > 0;
-        open && state.line(cell).quantity.pieces().is_some() && state.takes(&parts[0], cell)
+        open && cell.is_piece && state.takes(&parts[0], cell)
     };
     let cells = state.cells.iter().enumerate();
     let mut taken: Vec<(usize, &Cell)> = cells.filter(|(_, cell)| takes(cell)).collect();

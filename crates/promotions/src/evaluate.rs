@@ -276,10 +276,11 @@ fn run_stage(
     }
     for layer in 0..=book.layers.len() {
         // Usually there is only one layer.
-        let of_layer = match units.iter().all(|entrant| entrant.compiled.layer == layer) {
+        let is_of_layer = |entrant: &Entrant<'_>| entrant.glance.layer as usize == layer;
+        let of_layer = match units.iter().all(is_of_layer) {
             true => std::mem::take(&mut units),
             false => units
-                .extract_if(.., |entrant| entrant.compiled.layer == layer)
+                .extract_if(.., |entrant| is_of_layer(entrant))
                 .collect(),
         };
         if !of_layer.is_empty() {

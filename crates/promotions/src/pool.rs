@@ -9,12 +9,14 @@ mod plan;
 mod variants;
 mod volume;
 
-use std::cmp::{Ordering, Reverse};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use money::{Money, Rate, Rounding};
+use smallvec::smallvec;
 
 use crate::apportion::{Share, apportion};
 use crate::book::{Act, Compiled, CompiledBook, Glance, Numbers, What};
@@ -46,6 +48,9 @@ pub(crate) struct Entrant<'k> {
 impl Entrant<'_> {
     /// The most that its promotion may still take off the basket, in minor units; `None` for no limit.
     pub fn cap_left(&self, state: &State<'_>) -> Option<i64> {
+        if !self.glance.capped {
+            return None;
+        }
         let cap = match &self.act.what {
             What::Total { select, tax, .. } => state.as_priced(self.compiled.cap?, select, *tax),
             _ => self.compiled.cap?,
@@ -122,7 +127,7 @@ fn best_plan(
     work: &mut Work,
 ) -> Plan {
     let (mut offers, owners) = set_offers(state, asked);
-    let choices = Choices::of_all(book, state, asked, &owners);
+    let choices = Choices::of_all(state, asked, (&offers, &owners));
     let pool = Pool {
         book,
         state,
@@ -141,10 +146,10 @@ fn best_plan(
     };
     let before = work.spent();
     if !offers.is_empty() {
-        let (kinds, members) = kinds(state, &choices, &plan.alone);
+        let (kinds, members) = kinds(state, &choices, &plan.alone, &offers);
         let chosen = solver::choose(kinds, &offers, (state.search, 0), work);
         plan.proven = chosen.proven;
-        plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
+        plan.add(asked, &chosen.sets, &owners, members);
     }
     let spent = work.spent() - before;
     pool.enforce(asked, &mut plan, volumes, (work, spent));
@@ -163,14 +168,13 @@ struct Asked<'a> {
 #[derive(Clone, Default)]
 struct Choice {
     /// The entrants that give it something alone, in the order of their promotions.
-    alone: Vec<usize>,
+    alone: Rc<[usize]>,
     /// Where it may be in sets, in ascending order.
     places: Places,
-    /// How many offers come before the last that takes it, where that may be one that is dominated.
-    offers_before: usize,
 }
 
 /// What the units of each cell can get: the same for all that are of one class, unless prices decide.
+#[derive(Clone)]
 struct Choices {
     /// The first is nothing, for cells that are closed.
     different: Vec<Choice>,
@@ -183,18 +187,22 @@ impl Choices {
         &self.different[self.of_cell[cell]]
     }
 
+    fn set(&mut self, cell: usize, choice: Choice) {
+        self.of_cell[cell] = self.different.len();
+        self.different.push(choice);
+    }
+
     /// `owners` says which entrants' units must be chosen among, offer by offer.
     fn of_all(
-        book: &CompiledBook,
         state: &State<'_>,
         asked: &Asked<'_>,
-        owners: &[usize],
+        (offers, owners): (&[SetOffer], &[usize]),
     ) -> Choices {
         let finder = Finder::new(asked, owners);
         let by_price = asked.entrants.iter().any(|entrant| entrant.glance.by_price);
         let mut different = vec![Choice::default()];
         let mut of_class = vec![0; state.classes.len()];
-        let mut places = Vec::with_capacity(owners.len());
+        let (mut alone, mut places) = (Vec::new(), Vec::with_capacity(owners.len()));
         let of_cell = state.cells.iter().enumerate().map(|(number, cell)| {
             if cell.closed || cell.room() == 0 {
                 return 0;
@@ -202,23 +210,28 @@ impl Choices {
             let known = &mut of_class[state.class_of(cell)];
             if *known == 0 || by_price {
                 *known = different.len();
-                let mut choice = finder.choice(state, number, &mut places);
-                leave_dominated_out(book, asked, &mut choice.alone);
-                different.push(choice);
+                finder.find(state, number, &mut alone, &mut places);
+                leave_dominated_out(asked, &mut alone);
+                different.push(Choice {
+                    alone: alone.as_slice().into(),
+                    places: places.as_slice().into(),
+                });
             }
             *known
         });
-        Choices {
-            of_cell: of_cell.collect(),
-            different,
+        let of_cell = of_cell.collect();
+        // The search does this as well. Where many cells are alike, it is quicker here.
+        if 2 * different.len() <= state.cells.len() {
+            let mut lists = Vec::from_iter(different.iter_mut().map(|choice| &mut choice.places));
+            solver::drop_dominated(&mut lists, offers);
         }
+        Choices { of_cell, different }
     }
 }
 
 /// Finds the entrants that take a cell.
 struct Finder<'a> {
     asked: &'a Asked<'a>,
-    owners: &'a [usize],
     /// By promotion, the place of its first entrant, plus one. Entrants are in the order of promotions.
     first: Vec<u32>,
     /// By entrant, its offer.
@@ -226,7 +239,7 @@ struct Finder<'a> {
 }
 
 impl<'a> Finder<'a> {
-    fn new(asked: &'a Asked<'a>, owners: &'a [usize]) -> Finder<'a> {
+    fn new(asked: &'a Asked<'a>, owners: &[usize]) -> Finder<'a> {
         let entrants = asked.entrants;
         let promotions = entrants.last().map_or(0, |entrant| entrant.promotion + 1);
         let mut first = vec![0; promotions];
@@ -239,17 +252,22 @@ impl<'a> Finder<'a> {
         }
         Finder {
             asked,
-            owners,
             first,
             offer_of,
         }
     }
 
-    /// What the units of a cell can get. `places` is kept from one to the next for the room it has.
-    fn choice(&self, state: &State<'_>, number: usize, places: &mut Vec<Place>) -> Choice {
+    /// Lists what the units of a cell can get, see [`Choice`].
+    fn find(
+        &self,
+        state: &State<'_>,
+        number: usize,
+        alone: &mut Vec<usize>,
+        places: &mut Vec<Place>,
+    ) {
         let (entrants, cell) = (self.asked.entrants, &state.cells[number]);
         let class = &state.classes[state.class_of(cell)];
-        let mut alone = Vec::new();
+        alone.clear();
         places.clear();
         let mut add = |at: usize, part: usize| match self.offer_of[at] {
             Some(offer) => places.push(Place { offer, part }),
@@ -278,19 +296,6 @@ impl<'a> Finder<'a> {
                 });
             }
         }
-        let offers = places.iter().map(|place| self.owners[place.offer]);
-        let last = offers
-            .map(|owner| entrants[owner].glance.dominates as usize)
-            .max();
-        let before = |last: usize| {
-            let is_before = |owner: &usize| entrants[*owner].promotion < last;
-            self.owners.partition_point(is_before)
-        };
-        Choice {
-            alone,
-            places: places.as_slice().into(),
-            offers_before: last.map_or(0, before),
-        }
     }
 }
 
@@ -304,16 +309,11 @@ fn is_more<T: PartialOrd>(most: &mut T, own: T) -> bool {
 }
 
 /// Leaves out promotions that never give more than an earlier one. Promotions that add up are all kept.
-fn leave_dominated_out(book: &CompiledBook, asked: &Asked<'_>, alone: &mut Vec<usize>) {
+fn leave_dominated_out(asked: &Asked<'_>, alone: &mut Vec<usize>) {
     let (mut rate, mut amount, mut lowest) = (Rate::ZERO, 0, Reverse(i64::MAX));
     alone.retain(|at| {
-        let entrant = &asked.entrants[*at];
-        if !entrant.glance.one_act
-            || entrant.glance.stepped
-            || !matches!(entrant.act.what, What::Unit { .. })
-            || entrant.compiled.of == Some(Of::List)
-            || combined_in(book, entrant.compiled).is_some()
-        {
+        let glance = asked.entrants[*at].glance;
+        if !glance.is_simple || glance.stepped {
             return true;
         }
         match asked.rewards[*at] {
@@ -349,7 +349,7 @@ fn parts_for(state: &State<'_>, cell: &Cell, entrant: &Entrant<'_>, mut tell: im
                 tell(0);
             }
         }
-        What::Set { parts, .. } if state.line(cell).quantity.pieces().is_some() => {
+        What::Set { parts, .. } if cell.is_piece => {
             let takes = |&(part, select): &(usize, &_)| entrant.takes(state, (select, part), cell);
             let parts = parts.iter().enumerate().filter(takes);
             parts.for_each(|(part, _)| tell(part));
@@ -360,7 +360,20 @@ fn parts_for(state: &State<'_>, cell: &Cell, entrant: &Entrant<'_>, mut tell: im
 
 /// What a promotion's act, which gives this `reward` by the unit, takes off one unit of a cell that
 /// costs `price`, alone.
+#[inline]
 fn unit_off(
+    state: &State<'_>,
+    (entrant, reward): (&Entrant<'_>, Reward),
+    cell: &Cell,
+    price: i64,
+) -> i64 {
+    if entrant.glance.is_simple && cell.is_piece {
+        return reward.off(price).min(price - cell.floor).max(0);
+    }
+    any_unit_off(state, (entrant, reward), cell, price)
+}
+
+fn any_unit_off(
     state: &State<'_>,
     (entrant, reward): (&Entrant<'_>, Reward),
     cell: &Cell,
@@ -383,7 +396,7 @@ fn unit_off(
         }
         _ => Reward::Nothing,
     };
-    let weighed = line.quantity.pieces().is_none();
+    let weighed = !cell.is_piece;
     let of_line = |per_kilogram: i64| {
         // At most the price of a kilogram, so that the product cannot overflow.
         let per_kilogram = per_kilogram.min(line.unit_price.minor());
@@ -412,17 +425,6 @@ fn reached(steps: &[(u32, Reward)], units: i64) -> Reward {
     step.map_or(Reward::Nothing, |(_, reward)| *reward)
 }
 
-/// The group in which a promotion's discounts add up; `None` if a unit only gets the best one.
-fn combined_in(book: &CompiledBook, promotion: &Compiled) -> Option<usize> {
-    match (promotion.competing, promotion.layer) {
-        (Some(group), _) if book.competing[group] != Within::Best => Some(group),
-        (_, layer) if layer > 0 && book.layers[layer - 1] == Within::Add => {
-            Some(layer + book.competing.len())
-        }
-        _ => None,
-    }
-}
-
 /// The best that one unit of a cell gets alone, of the entrants that give it something: from one
 /// promotion, all of whose acts add, or from one competing group.
 fn best_alone(
@@ -435,17 +437,22 @@ fn best_alone(
     let cell = &state.cells[number];
     // The best of single promotions, the first of equals; entrants come promotion by promotion.
     let (mut single, mut now): ((usize, i64), (usize, i64)) = ((0, 0), (0, 0));
-    let mut grouped: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    let mut grouped: Vec<(usize, usize)> = Vec::new();
     for &at in giving {
-        let entrant = &asked.entrants[at];
-        if let Some(group) = combined_in(book, entrant.compiled) {
-            grouped.entry(group).or_default().push(at);
+        let (entrant, reward) = (&asked.entrants[at], asked.rewards[at]);
+        if entrant.glance.is_simple && reward == Reward::Nothing {
+            continue;
+        }
+        if !entrant.glance.is_simple
+            && let Some(group) = book.combined_in(entrant.compiled)
+        {
+            grouped.push((group, at));
             continue;
         }
         if now.0 != entrant.promotion {
             now = (entrant.promotion, 0);
         }
-        now.1 += unit_off(state, (entrant, asked.rewards[at]), cell, cell.now);
+        now.1 += unit_off(state, (entrant, reward), cell, cell.now);
         if now.1.min(cell.room()) > single.1 {
             single = (now.0, now.1.min(cell.room()));
         }
@@ -454,7 +461,9 @@ fn best_alone(
         true => Alone::One(single),
         false => Alone::Nothing,
     };
-    for (group, members) in grouped {
+    grouped.sort_unstable();
+    for members in grouped.chunk_by(|one, other| one.0 == other.0) {
+        let (group, members) = (members[0].0, members.iter().map(|(_, at)| *at).collect());
         let within = book.competing.get(group).copied().unwrap_or(Within::Add);
         let alone = combined(state, asked, members, cell, within);
         if alone.sum() > best.sum() {
@@ -521,100 +530,71 @@ fn set_offers(state: &State<'_>, asked: &Asked<'_>) -> (Vec<SetOffer>, Vec<usize
     (offers, owners)
 }
 
-/// A cell on its way into a kind.
-struct Alike {
-    kind: Kind,
-    cell: usize,
-    /// See `Choice`.
-    offers_before: usize,
-}
-
-impl Alike {
-    /// The order of kinds, which decides between answers that are equally good: that of `Kind::key`, as if
-    /// the offers that are dominated were still there.
-    fn order(&self, other: &Alike) -> Ordering {
-        let (own, others) = (&self.kind, &other.kind);
-        (others.value.cmp(&own.value))
-            .then_with(|| own.alone.cmp(&others.alone))
-            .then_with(|| self.places().cmp(other.places()))
-            .then_with(|| own.title.cmp(&others.title))
-    }
-
-    /// The offers and parts that take the cell. One that is dominated stands between two that are there.
-    fn places(&self) -> impl Iterator<Item = (usize, usize)> {
-        let places = self.kind.places.iter();
-        let next = self.kind.places.last().map_or(0, |place| place.offer + 1);
-        let dominated = (self.offers_before > next).then_some((2 * self.offers_before, 0));
-        let places = places.map(|place| (2 * place.offer + 1, place.part));
-        places.chain(dominated)
-    }
-}
-
-/// Units that no offer can tell apart, the dearest first, and the cells of each.
-fn kinds(state: &State<'_>, choices: &Choices, alone: &[Alone]) -> (Vec<Kind>, Vec<Vec<usize>>) {
-    // By the number of the item's name, or by the item where no promotion names it.
-    let mut titles: Numbers<(Option<u32>, Option<&catalog::ItemId>)> = Numbers::default();
-    titles.reserve(state.cells.len());
-    let mut alike: Vec<Alike> = Vec::with_capacity(state.cells.len());
+/// Units that no offer can tell apart, the dearest first, and their cells.
+fn kinds(
+    state: &State<'_>,
+    choices: &Choices,
+    alone: &[Alone],
+    offers: &[SetOffer],
+) -> (Vec<Kind>, Members) {
+    let has_titles = offers
+        .iter()
+        .any(|offer| matches!(*offer.shape, Shape::Different { .. }));
+    let mut titles: Numbers<&catalog::ItemId> = Numbers::default();
+    let mut sorted = Vec::with_capacity(state.cells.len());
     for (number, cell) in state.cells.iter().enumerate() {
-        let choice = choices.of(number);
-        if choice.places.is_empty() {
-            continue;
+        if !choices.of(number).places.is_empty() {
+            let next = titles.len() as u32;
+            let title = has_titles.then(|| *titles.entry(&state.line(cell).item).or_insert(next));
+            // The order decides between answers that are equally good. It must not depend on the offers, so that a
+            // dominated promotion changes nothing.
+            let key = (Reverse(cell.now), alone[number].sum(), title.unwrap_or(0));
+            sorted.push((key, choices.of_cell[number] as u32, number as u32));
         }
-        let next = titles.len() as u32;
-        let title = match state.keys(cell).item {
-            Some(name) => (Some(name), None),
-            None => (None, Some(&state.line(cell).item)),
-        };
-        alike.push(Alike {
-            kind: Kind {
-                value: cell.now,
-                alone: alone[number].sum(),
-                count: 0,
-                title: *titles.entry(title).or_insert(next),
-                places: Rc::clone(&choice.places),
-            },
-            cell: number,
-            offers_before: choice.offers_before,
+    }
+    sorted.sort_unstable();
+    let places = |choice: u32| &choices.different[choice as usize].places;
+    let mut kinds: Vec<Kind> = Vec::with_capacity(sorted.len() + 1);
+    let mut members = Members {
+        cells: sorted.iter().map(|(.., cell)| *cell as usize).collect(),
+        of_kind: Vec::with_capacity(sorted.len() + 1),
+        left: state.cells.iter().map(|cell| cell.count).collect(),
+    };
+    for alike in sorted.chunk_by(|a, b| a.0 == b.0 && (a.1 == b.1 || places(a.1) == places(b.1))) {
+        let ((Reverse(value), alone, title), choice, _) = alike[0];
+        let count: i64 = alike
+            .iter()
+            .map(|(.., cell)| members.left[*cell as usize])
+            .sum();
+        kinds.push(Kind {
+            value,
+            alone,
+            count: u32::try_from(count).unwrap_or(u32::MAX),
+            title,
+            places: Rc::clone(places(choice)),
         });
-    }
-    alike.sort_by(Alike::order);
-    let mut kinds: Vec<Kind> = Vec::with_capacity(alike.len());
-    let mut members: Vec<Vec<usize>> = Vec::with_capacity(alike.len());
-    for Alike { kind, cell, .. } in alike {
-        if kinds.last().is_none_or(|last| last.key() != kind.key()) {
-            kinds.push(kind);
-            members.push(Vec::new());
-        }
-        if let Some(cells) = members.last_mut() {
-            cells.push(cell);
-        }
-    }
-    for (kind, cells) in kinds.iter_mut().zip(&members) {
-        let count: i64 = cells.iter().map(|cell| state.cells[*cell].count).sum();
-        kind.count = u32::try_from(count).unwrap_or(u32::MAX);
+        let from = members.of_kind.last().map_or(0, |cells| cells.end);
+        members.of_kind.push(from..from + alike.len());
     }
     (kinds, members)
 }
 
 /// Assigns units of kinds to sets, those of earlier cells first.
-struct Members<'m> {
-    cells: &'m [Vec<usize>],
+struct Members {
+    /// Kind after kind.
+    cells: Vec<usize>,
+    of_kind: Vec<Range<usize>>,
+    /// By cell, its units that are not assigned yet.
     left: Vec<i64>,
 }
 
-impl<'m> Members<'m> {
-    fn new(cells: &'m [Vec<usize>], state: &State<'_>) -> Members<'m> {
-        let left = state.cells.iter().map(|cell| cell.count).collect();
-        Members { cells, left }
-    }
-
+impl Members {
     /// The cell and the part of each unit of a set.
     fn take(&mut self, set: &ChosenSet) -> Vec<(usize, usize)> {
         let mut units = Vec::with_capacity(set.units.len());
         for &(kind, part) in &set.units {
-            let open = self.cells[kind].iter().find(|cell| self.left[**cell] > 0);
-            if let Some(&cell) = open {
+            let cells = &self.cells[self.of_kind[kind].clone()];
+            if let Some(&cell) = cells.iter().find(|cell| self.left[**cell] > 0) {
                 self.left[cell] -= 1;
                 units.push((cell, part));
             }
@@ -676,7 +656,7 @@ fn give_set(
         (Discount::PerUnit(offs), Over::Reward) if total == whole => offs
             .iter()
             .zip(&shares)
-            .map(|(off, share)| vec![((*off).min(share.room), 1)])
+            .map(|(off, share)| smallvec![((*off).min(share.room), 1)])
             .collect(),
         _ => apportion(total, &shares, entrant.compiled.spread),
     };

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use money::{Money, Quantity, Rounding, Unit};
+use smallvec::SmallVec;
 
 use crate::book::{Among, LineKeys, Numbers, Select};
 use crate::solver::{Search, WORK_MAX, Work};
@@ -25,7 +26,9 @@ pub(crate) struct Cell {
     /// The least that one may cost.
     pub floor: i64,
     /// The discounts on one unit, by the promotion's place in the book.
-    pub offs: Vec<(usize, i64)>,
+    pub offs: SmallVec<[(usize, i64); 2]>,
+    /// Whether its units are pieces rather than a weight.
+    pub is_piece: bool,
     /// Whether a promotion of higher priority has already taken it.
     pub closed: bool,
 }
@@ -37,11 +40,9 @@ impl Cell {
 
     /// A cell of some of its units, with one more discount.
     pub fn with_off(&self, promotion: usize, off: i64, count: i64) -> Cell {
-        let mut offs = Vec::with_capacity(self.offs.len() + 1);
-        offs.extend_from_slice(&self.offs);
         let mut cell = Cell {
             count,
-            offs,
+            offs: SmallVec::from_slice(&self.offs),
             ..*self
         };
         cell.take_off(promotion, off);
@@ -207,17 +208,15 @@ impl<'b> State<'b> {
         self.classes.iter().flat_map(|class| &class.met)
     }
 
+    #[inline]
     pub fn takes(&self, select: &Select, cell: &Cell) -> bool {
         if select.full_price && cell.start < cell.listed {
             return false;
         }
         // A range of prices is of what a piece or kilogram costs.
-        let price = || {
-            let line = self.lines[cell.at];
-            match line.quantity.pieces() {
-                Some(_) => cell.list,
-                None => line.unit_price.minor(),
-            }
+        let price = || match cell.is_piece {
+            true => cell.list,
+            false => self.line(cell).unit_price.minor(),
         };
         select.takes(self.keys(cell), price)
     }
@@ -346,7 +345,8 @@ fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
                 now: value,
                 start: value,
                 floor: floor.max(0),
-                offs: Vec::new(),
+                offs: SmallVec::new(),
+                is_piece: line.quantity.pieces().is_some(),
                 closed: false,
             });
         }

@@ -108,16 +108,13 @@ impl CompiledBook {
     /// Adds the next promotion to the book and its index.
     fn add(&mut self, compiled: Compiled, earlier: &mut Earlier) {
         let place = self.promotions.len() as u32;
-        let mut glance = Glance::of(&compiled, place);
+        let mut glance = Glance::of(&compiled, self);
         self.all.add(place, &compiled, self.names.counts());
         self.needing
             .add_needs(place, &compiled, self.names.counts());
-        match earlier.dominating(self, &compiled) {
-            Some(better) => {
-                glance.dominated = true;
-                self.glances[better].dominates = place;
-            }
-            None => self.rivals.add(place, &compiled, self.names.counts()),
+        glance.dominated = earlier.dominate(self, &compiled);
+        if !glance.dominated {
+            self.rivals.add(place, &compiled, self.names.counts());
         }
         self.glances.push(glance);
         self.promotions.push(compiled);

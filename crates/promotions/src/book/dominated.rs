@@ -23,23 +23,22 @@ pub(super) struct Earlier {
 }
 
 impl Earlier {
-    /// The place of an earlier promotion that dominates the next one of the book. If there is none, the next
-    /// one is remembered.
-    pub fn dominating(&mut self, book: &CompiledBook, next: &Compiled) -> Option<usize> {
+    /// Whether one of them dominates the next promotion of the book. If none does, the next one is remembered.
+    pub fn dominate(&mut self, book: &CompiledBook, next: &Compiled) -> bool {
         if !is_one_of_many(book, next) {
-            return None;
+            return false;
         }
         let mut hasher = Folded::default();
         goods(&next.acts[0].what).for_each(|select| select.hash(&mut hasher));
         let alike = self.by_goods.entry(hasher.finish()).or_default();
         let places = alike.iter().map(|place| *place as usize);
-        let better = places
+        let is_dominated = places
             .take(COMPARED_MAX)
-            .find(|place| dominates(book.promotion(*place), next));
-        if better.is_none() {
+            .any(|place| dominates(book.promotion(place), next));
+        if !is_dominated {
             alike.push(book.len() as u32);
         }
-        better
+        is_dominated
     }
 }
 
@@ -86,13 +85,8 @@ fn dominates(earlier: &Compiled, later: &Compiled) -> bool {
         && earlier.of == later.of
         && act.phase == other.phase
         && gives_as_much(&act.what, &other.what)
-        && match act.what {
-            // Sets leave a trace in the order of units, as long as both are there (`Glance::dominates`).
-            What::Set { .. } => earlier.needs == later.needs && act.needs == other.needs,
-            _ => {
-                asks_no_more(&earlier.needs, &later.needs) && asks_no_more(&act.needs, &other.needs)
-            }
-        }
+        && asks_no_more(&earlier.needs, &later.needs)
+        && asks_no_more(&act.needs, &other.needs)
         && earlier.schedule.when == later.schedule.when
         && earlier.who == later.who
         && earlier.place == later.place

@@ -86,12 +86,25 @@ impl Index {
             named(&self.brands, line.brand),
             &self.anywhere,
         ];
-        let mut met = lists.concat();
-        // A stable sort, because it is fast for a few sorted lists.
-        met.sort();
-        met.dedup();
-        met
+        lists.into_iter().fold(Vec::new(), union)
     }
+}
+
+/// Of two ascending lists.
+fn union(one: Vec<u32>, other: &[u32]) -> Vec<u32> {
+    if other.is_empty() {
+        return one;
+    }
+    let mut all = Vec::with_capacity(one.len() + other.len());
+    let (mut a, mut b) = (0, 0);
+    while let (Some(&x), Some(&y)) = (one.get(a), other.get(b)) {
+        all.push(x.min(y));
+        a += usize::from(x <= y);
+        b += usize::from(y <= x);
+    }
+    all.extend_from_slice(&one[a..]);
+    all.extend_from_slice(&other[b..]);
+    all
 }
 
 fn named(lists: &[Vec<u32>], name: Option<u32>) -> &[u32] {

@@ -204,6 +204,7 @@ impl Select {
         }
     }
 
+    #[inline(never)]
     fn takes_by_all(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
         if line.fee != self.fees
             || self.price_from.is_some_and(|from| price() < from)

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use smallvec::SmallVec;
+
 use super::{Alone, Asked, Members, Variant, unit_off};
 use crate::book::What;
 use crate::solver::ChosenSet;
@@ -32,7 +34,7 @@ impl PlannedSet {
                 .units
                 .iter()
                 .map(|&(cell, part)| (state.cells[cell].now, part));
-            return offer.whole_discount(&priced.collect::<Vec<_>>());
+            return offer.whole_discount(&priced.collect::<SmallVec<[_; 8]>>());
         }
         let cell = &state.cells[self.units[0].0];
         unit_off(
@@ -50,7 +52,7 @@ impl Plan {
         asked: &Asked<'_>,
         sets: &[ChosenSet],
         owners: &[usize],
-        mut members: Members<'_>,
+        mut members: Members,
     ) {
         for set in sets {
             let (entrant, units) = (owners[set.offer], members.take(set));

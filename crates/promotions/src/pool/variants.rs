@@ -21,6 +21,7 @@ pub(crate) enum Variant {
 
 impl Entrant<'_> {
     /// Whether a part of the offer takes the units of a cell.
+    #[inline]
     pub(super) fn takes(
         &self,
         state: &State<'_>,

@@ -7,13 +7,13 @@
 //! Moving a unit to the discount loses at least the difference to its best single discount. So the units that are in no
 //! set and lose least give a good first answer, and the search only considers units that could improve on it.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 use std::sync::Arc;
 
 use super::plan::PlannedSet;
 use super::{
-    Alone, Asked, Choice, Choices, Members, Plan, best_alone, combined_in, kinds, reached,
-    set_offers, unit_off,
+    Alone, Asked, Choice, Choices, Plan, best_alone, kinds, reached, set_offers, unit_off,
 };
 use crate::book::{CompiledBook, What};
 use crate::solver::{self, Kind, Part, Place, Reward, Search, SetOffer, Shape, Work};
@@ -26,6 +26,10 @@ const LARGE_SEARCHES_MAX: u32 = 8;
 /// than `EASY_WORK_MAX`. Otherwise only the sets next to the discount are reconsidered, once.
 const REGION_CELLS_MAX: usize = 12;
 const EASY_WORK_MAX: u64 = 20_000;
+/// In a large region, a first answer within one part in this many of the bound is hardly ever improved. It is only worth
+/// a proof, and only while the pool has taken less than `PROOF_WORK_MAX`.
+const CLOSE_ENOUGH: i64 = 1_000;
+const PROOF_WORK_MAX: u64 = 30_000;
 /// The most units that the search picks for a step.
 const PICKED_MAX: i64 = 100;
 
@@ -114,9 +118,14 @@ impl Pool<'_> {
         let mut may_change = vec![false; alone.len()];
         for volume in volumes.iter().filter(|volume| volume.needed() > 0) {
             let own = (volume.entrant, volume.reward());
+            let promotion = asked.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                may_change[cell] |=
-                    !volume.plain || self.off(asked, own, cell) >= alone[cell].sum();
+                let (off, so_far) = (self.off(asked, own, cell), alone[cell].sum());
+                match volume.plain && off != so_far {
+                    true if off > so_far => alone[cell] = Alone::One((promotion, off)),
+                    true => {}
+                    false => may_change[cell] = true,
+                }
             }
         }
         for cell in (0..alone.len()).filter(|cell| may_change[*cell]) {
@@ -144,7 +153,7 @@ impl Pool<'_> {
                     near: Vec::new(),
                     plain: entrant.glance.one_act
                         && !entrant.is_limited()
-                        && combined_in(self.book, entrant.compiled).is_none(),
+                        && self.book.combined_in(entrant.compiled).is_none(),
                     claim: Claim::None,
                 });
             }
@@ -175,23 +184,23 @@ impl Pool<'_> {
         if volume.units(self.state) < missing {
             return false;
         }
-        let gains = volume.cells.iter().map(|&cell| {
-            let own = self.off(asked, (volume.entrant, volume.reward()), cell);
-            (own - alone[cell].sum(), self.state.cells[cell].count)
-        });
-        let mut gains: Vec<(i64, i64)> = gains.collect();
-        gains.sort_unstable();
-        let mut sum = 0;
-        for (gain, count) in gains.into_iter().rev() {
-            let taken = if gain > 0 {
-                count
-            } else {
-                missing.clamp(0, count)
-            };
-            sum += gain * taken;
-            missing -= taken;
+        let (mut sum, mut losses) = (0, Vec::with_capacity(volume.cells.len()));
+        for &cell in &volume.cells {
+            let gain = self.off(asked, (volume.entrant, volume.reward()), cell) - alone[cell].sum();
+            let count = self.state.cells[cell].count;
+            match gain >= 0 {
+                true => (sum, missing) = (sum + gain * count, missing - count),
+                false => losses.push(Reverse((-gain, count))),
+            }
         }
-        sum >= 0 || !volume.plain
+        if missing <= 0 || !volume.plain {
+            return true;
+        }
+        let mut losses = BinaryHeap::from(losses);
+        while let Some(Reverse((loss, count))) = losses.pop().filter(|_| missing > 0) {
+            (sum, missing) = (sum - loss * missing.min(count), missing - count);
+        }
+        sum >= 0
     }
 
     fn off(&self, asked: &Asked<'_>, (at, reward): (usize, Reward), cell: usize) -> i64 {
@@ -240,8 +249,14 @@ impl Pool<'_> {
             .position(|volume| self.missing(asked, (plan, &loose), volume) > 0)
     }
 
-    /// What a unit of each of its cells gets less from a discount than alone, least first.
-    fn losses(&self, asked: &Asked<'_>, plan: &Plan, volume: &Volume<'_>) -> Vec<(i64, usize)> {
+    /// What a unit of each of its cells gets less from a discount than alone, where that is `below` a limit; least first.
+    fn losses(
+        &self,
+        asked: &Asked<'_>,
+        plan: &Plan,
+        volume: &Volume<'_>,
+        below: i64,
+    ) -> Vec<(i64, usize)> {
         let own = |cell| self.off(asked, (volume.entrant, volume.reward()), cell);
         let mut losses = Vec::from_iter(
             volume
@@ -249,6 +264,7 @@ impl Pool<'_> {
                 .iter()
                 .map(|&cell| (plan.alone[cell].sum() - own(cell), cell)),
         );
+        losses.retain(|(loss, _)| *loss < below);
         losses.sort_unstable();
         losses
     }
@@ -260,16 +276,11 @@ impl Pool<'_> {
             asked.entrants[volume.entrant].promotion,
         );
         let (mut missing, mut plan) = (self.missing(asked, (plan, &loose), volume), plan.clone());
-        for (_, cell) in self.losses(asked, &plan, volume) {
+        for (_, cell) in self.losses(asked, &plan, volume, i64::MAX) {
             let alone = &plan.alone[cell];
             if !alone.is_of(promotion)
                 && !alone.offs().is_empty()
-                && self
-                    .state
-                    .line(&self.state.cells[cell])
-                    .quantity
-                    .pieces()
-                    .is_some()
+                && self.state.cells[cell].is_piece
             {
                 let set = PlannedSet {
                     entrant: volume.entrant,
@@ -310,22 +321,28 @@ impl Pool<'_> {
             let bound = plan.value(self.state, asked);
             let best = self.first_answer(asked, plan.clone(), inside.clone());
             for volume in &mut inside {
-                volume.near = self.losses(asked, plan, volume);
-                if volume.is_picked() {
-                    volume.near.retain(|(loss, _)| *loss < bound - best.value);
-                }
+                let below = if volume.is_picked() {
+                    bound - best.value
+                } else {
+                    i64::MAX
+                };
+                volume.near = self.losses(asked, plan, volume, below);
             }
+            let is_close = bound - best.value <= bound / CLOSE_ENOUGH;
+            let (searches_left, work_max) = match (whole, is_close) {
+                _ if cells <= REGION_CELLS_MAX => (SEARCHES_MAX, u64::MAX),
+                (true, false) => (LARGE_SEARCHES_MAX, u64::MAX),
+                (true, true) => (LARGE_SEARCHES_MAX, PROOF_WORK_MAX - spent),
+                (false, false) => (1, u64::MAX),
+                (false, true) => (0, 0),
+            };
             let mut repair = Repair {
                 pool: self,
                 region,
                 bound,
                 best,
-                work,
-                searches_left: match whole {
-                    true if cells <= REGION_CELLS_MAX => SEARCHES_MAX,
-                    true => LARGE_SEARCHES_MAX,
-                    false => 1,
-                },
+                work: work.at_most(work_max),
+                searches_left,
                 exact: whole,
             };
             if self.state.search == Search::Best {
@@ -333,6 +350,7 @@ impl Pool<'_> {
             } else {
                 repair.exact = false;
             }
+            work.spend(repair.work.spent());
             let proven = plan.proven && (repair.exact || repair.best.value >= bound);
             set_rewards(asked, &repair.best.volumes);
             *plan = Plan {
@@ -401,10 +419,16 @@ impl Pool<'_> {
             parents[a] = root(&mut parents, b);
         };
         let mut first = vec![None; self.owners.len()];
-        for cell in cells.clone() {
+        let mut linked = vec![None; self.choices.different.len()];
+        for (cell, &choice) in self.choices.of_cell.iter().enumerate() {
+            if let Some(alike) = linked[choice] {
+                join(cell, alike);
+                continue;
+            }
             for place in self.choices.of(cell).places.iter() {
                 if links(&asked.entrants[self.owners[place.offer]]) {
                     join(cell, *first[place.offer].get_or_insert(cell));
+                    linked[choice] = Some(cell);
                 }
             }
         }
@@ -447,7 +471,7 @@ struct Repair<'a, 'v> {
     /// The value of the plan in which every unit counts.
     bound: i64,
     best: Answer<'v>,
-    work: &'a mut Work,
+    work: Work,
     searches_left: u32,
     exact: bool,
 }
@@ -515,42 +539,37 @@ impl<'v> Repair<'_, 'v> {
     /// What the cells of the region can get under these claims. Offers for `Claim::Enough` follow all others.
     fn choices(&self, asked: &Asked<'_>, volumes: &[Volume<'_>]) -> Choices {
         let pool = self.pool;
-        let cells = (0..self.region.len()).filter(|cell| self.region[*cell]);
-        let mut own: BTreeMap<usize, Choice> = cells
-            .map(|cell| (cell, pool.choices.of(cell).clone()))
-            .collect();
+        let mut choices = pool.choices.clone();
+        for (of_cell, inside) in choices.of_cell.iter_mut().zip(&self.region) {
+            *of_cell *= usize::from(*inside);
+        }
         let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
         for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
-            for (_, cell) in &volume.near {
-                let choice = own.entry(*cell).or_default();
-                choice.places = choice
-                    .places
+            for &(_, cell) in &volume.near {
+                let Choice { alone, places } = choices.of(cell).clone();
+                let places = places
                     .iter()
                     .copied()
                     .chain([Place { offer, part: 0 }])
                     .collect();
+                choices.set(cell, Choice { alone, places });
             }
         }
         for volume in with(Claim::All) {
             let side = |at: usize| {
                 let entrant = &asked.entrants[at];
-                combined_in(pool.book, entrant.compiled).ok_or(entrant.promotion)
+                pool.book
+                    .combined_in(entrant.compiled)
+                    .ok_or(entrant.promotion)
             };
+            let is_beside = |at: &usize| side(*at) == side(volume.entrant);
             let is_own = |place: &Place| pool.owners.get(place.offer) == Some(&volume.entrant);
-            for cell in &volume.cells {
-                let mut choice = pool.choices.of(*cell).clone();
-                choice.alone.retain(|at| side(*at) == side(volume.entrant));
-                choice.places = choice.places.iter().copied().filter(is_own).collect();
-                own.insert(*cell, choice);
+            for &cell in &volume.cells {
+                let Choice { alone, places } = pool.choices.of(cell);
+                let alone = alone.iter().copied().filter(is_beside).collect();
+                let places = places.iter().copied().filter(is_own).collect();
+                choices.set(cell, Choice { alone, places });
             }
-        }
-        let mut choices = Choices {
-            different: vec![Choice::default()],
-            of_cell: vec![0; self.region.len()],
-        };
-        for (cell, choice) in own {
-            choices.of_cell[cell] = choices.different.len();
-            choices.different.push(choice);
         }
         choices
     }
@@ -570,7 +589,7 @@ impl<'v> Repair<'_, 'v> {
             }
         }
         let (mut offers, mut owners) = set_offers(state, asked);
-        let (mut kinds, mut members) = kinds(state, &choices, &plan.alone);
+        let (mut kinds, mut members) = kinds(state, &choices, &plan.alone, &offers);
         // The bonus is an imaginary free unit, worth more than a better plan can lose by taking the set.
         let bonus = (self.bound - self.best.value).max(0) + 1;
         for volume in volumes
@@ -594,7 +613,7 @@ impl<'v> Repair<'_, 'v> {
                     places,
                 },
             );
-            members.insert(at, Vec::new());
+            members.of_kind.insert(at, 0..0);
             let parts = [
                 (volume.needed() as u32, volume.reward()),
                 (1, Reward::Amount(bonus)),
@@ -613,9 +632,9 @@ impl<'v> Repair<'_, 'v> {
         plan.sets.retain(|set| !self.region[set.units[0].0]);
         let bonuses = (owners.len() - self.pool.owners.len()) as i64 * bonus;
         let beat = self.best.value + bonuses - plan.value(state, asked);
-        let chosen = solver::choose(kinds, &offers, (Search::Best, beat), self.work);
+        let chosen = solver::choose(kinds, &offers, (Search::Best, beat), &mut self.work);
         self.exact &= chosen.proven;
-        plan.add(asked, &chosen.sets, &owners, Members::new(&members, state));
+        plan.add(asked, &chosen.sets, &owners, members);
         plan
     }
 }

@@ -76,15 +76,14 @@ pub(super) fn best(
             if looks > LOOKS_MAX {
                 return None;
             }
-            let mut filled = Filled::new(place, (stock, &there), parts, *whole);
-            let each = stock.parts()
-                * match whole {
-                    Reward::Nothing | Reward::Percent(_) => 0,
-                    Reward::Amount(off) => *off,
-                    Reward::Price(price) => -price,
-                };
-            let gain = filled.fill(parts, each, sets_max.unwrap_or(usize::MAX), work);
-            Some((gain, filled.sets(place, parts, *whole)?))
+            let (offer, stock) = ((place, &parts[..], *whole), (stock, &there[..]));
+            let sets_max = sets_max.unwrap_or(usize::MAX);
+            // Nearly all sets have one part or two, which need much smaller tables.
+            match parts.len() {
+                1 => Filled::<2>::best(offer, stock, sets_max, work),
+                2 => Filled::<3>::best(offer, stock, sets_max, work),
+                _ => Filled::<{ PARTS_MAX + 1 }>::best(offer, stock, sets_max, work),
+            }
         }
         Shape::Cheapest { of, units, reward } => {
             let (of, units) = (*of as usize, *units as usize);
@@ -125,8 +124,10 @@ fn cheapest(
     best[0] = Some(0);
     // By unit and by how many are taken then, whether it was.
     let mut is_taken = vec![false; order.len() * states];
+    let mut before = best.clone();
     for (unit, at) in order.iter().enumerate() {
-        for (taken, known) in best.clone().into_iter().enumerate() {
+        before.copy_from_slice(&best);
+        for (taken, known) in before.iter().copied().enumerate() {
             let after = (taken + 1) % states;
             let is_full = taken_max == Some(taken);
             let Some(known) = known.filter(|_| !is_full) else {
@@ -154,36 +155,52 @@ fn cheapest(
 }
 
 /// What there is of a kind, and how many of it are in each part; the last place is outside of all sets.
-struct Row {
+struct Row<const N: usize> {
     kind: usize,
     value: i64,
     /// What one gains in each place; `None` where it may not be.
-    gains: [Option<i64>; PARTS_MAX + 1],
-    there: [u32; PARTS_MAX + 1],
+    gains: [Option<i64>; N],
+    there: [u32; N],
 }
 
-/// The parts of an offer's sets, filled from all that there is.
-struct Filled {
-    rows: Vec<Row>,
+/// The parts of an offer's sets, filled from all that there is. `N` is more than the number of parts.
+struct Filled<const N: usize> {
+    rows: Vec<Row<N>>,
     /// The place outside, which is as many as there are parts.
     outside: usize,
 }
 
-impl Filled {
+impl<const N: usize> Filled<N> {
+    fn best(
+        (place, parts, whole): (usize, &[Part], Reward),
+        stock: (Stock<'_>, &[usize]),
+        sets_max: usize,
+        work: &mut Work,
+    ) -> Option<Gained> {
+        let mut filled = Self::new(place, stock, parts, whole);
+        let each = match whole {
+            Reward::Nothing | Reward::Percent(_) => 0,
+            Reward::Amount(off) => off,
+            Reward::Price(price) => -price,
+        };
+        let gain = filled.fill(parts, each * stock.0.parts(), sets_max, work);
+        Some((gain, filled.sets(place, parts, whole)?))
+    }
+
     fn new(
         offer: usize,
         (stock, there): (Stock<'_>, &[usize]),
         parts: &[Part],
         whole: Reward,
-    ) -> Filled {
+    ) -> Self {
         let outside = parts.len();
         let rows = there.iter().map(|&at| {
             let kind = &stock.kinds[at];
             let mut row = Row {
                 kind: at,
                 value: kind.value,
-                gains: [None; PARTS_MAX + 1],
-                there: [0; PARTS_MAX + 1],
+                gains: [None; N],
+                there: [0; N],
             };
             for place in kind.places.iter().filter(|place| place.offer == offer) {
                 let off = part_off(kind.value, parts[place.part].reward, whole);
@@ -222,10 +239,10 @@ impl Filled {
     /// Puts one more unit into a part, the one that adds the most; others may change their parts for it.
     /// Answers what that adds, `None` where there is no unit for it.
     fn add(&mut self, part: usize, work: &mut Work) -> Option<i64> {
-        let places = self.outside + 1;
+        let places = if N <= 3 { N } else { self.outside + 1 };
         work.spend((self.rows.len() * places * places / LOOKS_A_WORK) as u64 + 1);
         // From each place to each other, the unit that adds the most by it.
-        let mut moves = [[None::<(i64, usize)>; PARTS_MAX + 1]; PARTS_MAX + 1];
+        let mut moves = [[None::<(i64, usize)>; N]; N];
         for (at, row) in self.rows.iter().enumerate() {
             for from in (0..places).filter(|from| row.there[*from] > 0) {
                 let own = row.gains[from].unwrap_or(0);
@@ -239,7 +256,7 @@ impl Filled {
             }
         }
         // The most that can be added by coming to each place from outside, and from where (Bellman and Ford).
-        let mut ways = [None::<(i64, usize)>; PARTS_MAX + 1];
+        let mut ways = [None::<(i64, usize)>; N];
         ways[self.outside] = Some((0, self.outside));
         for _ in 0..places {
             for from in 0..places {

@@ -27,10 +27,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::alone::{self, Stock};
-use super::dominant::Worth;
+use super::dominant::{Worth, narrow};
 use super::pack::{self, Packed};
 use super::{
-    ChosenSet, Kind, Place, SetOffer, Work, components, equal_offer, is_equal, list, retain_places,
+    ChosenSet, Kind, Place, Places, SetOffer, Work, components, equal_offer, is_equal, list,
 };
 use super::{shared, titles};
 use instance::{Choice, Digest, FINE, Instance};
@@ -198,7 +198,13 @@ fn widened(
 ) -> (Vec<ChosenSet>, bool) {
     let mut left = kinds.to_vec();
     let of_instance = |place: &Place| component.binary_search(&place.offer).is_ok();
-    retain_places(&mut left, of_instance);
+    // A kind is in the offers of one component only.
+    for kind in left
+        .iter_mut()
+        .filter(|kind| !kind.places.iter().any(of_instance))
+    {
+        kind.places = Places::default();
+    }
     for width in WIDTHS {
         instance.leave_out(i128::from(known) * FINE, &mut left);
         let (found, sure) = better(left.clone(), offers, (known, width), work);
@@ -237,8 +243,7 @@ fn narrowed(
     let mut rounds = 0;
     loop {
         rounds += 1;
-        let worth = Worth::of(&kinds, offers);
-        retain_places(&mut kinds, |place| worth.trying[place.offer]);
+        narrow(&mut kinds, offers);
         let parts = components(&kinds, offers.len());
         let every: Vec<usize> = (0..kinds.len()).collect();
         let instance = |part: &Vec<usize>| Instance::new(&kinds, &counts, offers, (part, &every));
@@ -669,7 +674,7 @@ mod tests {
                 }
             })
             .collect();
-        kinds.sort_by(|a, b| a.key().cmp(&b.key()));
+        kinds.sort_by_key(|kind| (-kind.value, kind.alone));
         kinds
     }
 
@@ -703,6 +708,41 @@ mod tests {
     }
 
     #[test]
+    fn what_is_narrowed_away_gains_nothing() {
+        let (mut places_before, mut places_after) = (0, 0);
+        for seed in 0..1_000 {
+            let mut dice = SplitMix(seed);
+            let offers: Vec<SetOffer> = (0..1 + dice.roll(2)).map(|_| offer(&mut dice)).collect();
+            let mut kinds = kinds(&offers, &mut dice);
+            let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
+            let (all, every) = (
+                Vec::from_iter(0..offers.len()),
+                Vec::from_iter(0..kinds.len()),
+            );
+            let best = |kinds: &[Kind], places: &mut usize| {
+                *places += kinds.iter().map(|kind| kind.places.len()).sum::<usize>();
+                let instance = Instance::new(kinds, &counts, &offers, (&all, &every));
+                let found = search(
+                    &instance,
+                    usize::MAX,
+                    &mut Work::new(u64::MAX),
+                    0,
+                    &mut Labels::default(),
+                );
+                assert!(!found.cut, "seed {seed}");
+                found.gain
+            };
+            let before = best(&kinds, &mut places_before);
+            narrow(&mut kinds, &offers);
+            assert_eq!(best(&kinds, &mut places_after), before, "seed {seed}");
+        }
+        assert!(
+            places_after < places_before * 3 / 4,
+            "{places_after} of {places_before}"
+        );
+    }
+
+    #[test]
     fn offers_that_share_units_gain_what_a_search_finds() {
         let (mut decided, mut proven) = (0, 0);
         for seed in 0..500 {
@@ -715,8 +755,10 @@ mod tests {
             let instance = Instance::new(&kinds, &counts, &offers, (&all, &takers));
             let mut work = Work::new(u64::MAX);
             let searched = search(&instance, WIDE, &mut work, 0, &mut Labels::default());
-            let worth = Worth::of(&kinds, &offers);
-            let known = (&kinds[..], &counts[..], &worth);
+            let mut narrowed = kinds.clone();
+            let best = narrow(&mut narrowed, &offers);
+            let worth = Worth::of(&narrowed, &offers, &best);
+            let known = (&narrowed[..], &counts[..], &worth);
             let Some(found) = shared::best(known, &offers, &all, 0, &mut work) else {
                 continue;
             };

@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 use money::{Money, Rate, Rounding};
 
-pub(crate) use dominant::make;
+pub(crate) use dominant::{drop_dominated, make};
 
 use dominant::Worth;
 
@@ -39,37 +39,10 @@ pub(crate) struct Kind {
     /// The single discount of one, up to `value`.
     pub alone: i64,
     pub count: u32,
-    /// The item, for sets of different titles.
+    /// The item, where there are sets of different titles.
     pub title: u32,
     /// Offer and part of it that one may take, in ascending order.
     pub places: Places,
-}
-
-impl Kind {
-    /// What tells kinds apart, in their order.
-    pub fn key(&self) -> (i64, i64, &[Place], u32) {
-        (-self.value, self.alone, &self.places, self.title)
-    }
-}
-
-/// Removes places. Kinds that share a list of places still share it.
-fn retain_places(kinds: &mut [Kind], stays: impl Fn(&Place) -> bool) {
-    let mut known: Vec<(Places, Places)> = Vec::new();
-    let mut staying: Vec<Place> = Vec::new();
-    for kind in kinds {
-        let same = known.iter().find(|(all, _)| Rc::ptr_eq(all, &kind.places));
-        let left = match same {
-            Some((_, left)) => Rc::clone(left),
-            None => {
-                staying.clear();
-                staying.extend(kind.places.iter().filter(|place| stays(place)));
-                let left: Places = staying.as_slice().into();
-                known.push((Rc::clone(&kind.places), Rc::clone(&left)));
-                left
-            }
-        };
-        kind.places = left;
-    }
 }
 
 /// A part of an offer.
@@ -91,6 +64,7 @@ pub(crate) enum Reward {
 
 impl Reward {
     /// What it takes off a price, from nothing up to all of it.
+    #[inline]
     pub fn off(self, price: i64) -> i64 {
         match self {
             Reward::Nothing => 0,
@@ -102,12 +76,18 @@ impl Reward {
 }
 
 /// A share of an amount in minor units, rounded half up.
+#[inline]
 pub(crate) fn percent_of(minor: i64, rate: Rate) -> i64 {
     const WHOLE: i64 = 1_000_000;
     // What is bought and sold needs no wide numbers, which are slow.
     if (0..1 << 42).contains(&minor) && (0..=WHOLE).contains(&rate.millionths()) {
         return (minor * rate.millionths() + WHOLE / 2) / WHOLE;
     }
+    wide_percent_of(minor, rate)
+}
+
+#[cold]
+fn wide_percent_of(minor: i64, rate: Rate) -> i64 {
     let money = Money::from_minor(minor, money::Currency::USD);
     money.share(rate, Rounding::HalfUp).minor()
 }
@@ -347,9 +327,15 @@ pub(crate) fn choose(
         sets: Vec::new(),
         proven: true,
     };
-    let worth = Worth::of(&kinds, offers);
-    retain_places(&mut kinds, |place| worth.trying[place.offer]);
+    let best = dominant::narrow(&mut kinds, offers);
+    // Most kinds are left in no offer. The search does not see them.
+    let callers = Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].places.is_empty()));
+    if callers.is_empty() {
+        return chosen;
+    }
+    kinds.retain(|kind| !kind.places.is_empty());
     let kinds = kinds.as_slice();
+    let worth = Worth::of(kinds, offers, &best);
     let mut components = components(kinds, offers.len());
     // The smallest first, so that one that cannot finish does not use up the budget of the others.
     components.sort_by_cached_key(|component| (component.len(), component[0]));
@@ -387,6 +373,9 @@ pub(crate) fn choose(
         chosen.proven &= proven;
     }
     work.spend(exact.spent() + simple.spent());
+    for (kind, _) in chosen.sets.iter_mut().flat_map(|set| &mut set.units) {
+        *kind = callers[*kind];
+    }
     chosen.sets.sort_by_key(|set| set.offer);
     chosen
 }
