@@ -123,7 +123,7 @@ fn changes_on_both_sides_of_a_split_are_settled_in_the_open() {
             told.contains("The last Kettle (item kettle) was sold twice"),
             "{told}"
         );
-        assert_eq!(told.lines().count(), 3, "{told}");
+        assert_eq!(one.status().await.exceptions, 3, "{told}");
         assert_eq!(
             other.sells("scan kettle / cash").await.totals.total.minor(),
             800
