@@ -6,6 +6,7 @@ use std::time::Instant;
 use api::Mode;
 
 use crate::store::{LIMIT, LOOK_EVERY, Lane, Store, runtime, text};
+use crate::till::listed;
 
 fn run(program: &str, arguments: &[&str]) {
     let status = Command::new(program).args(arguments).status();
@@ -123,7 +124,7 @@ fn changes_on_both_sides_of_a_split_are_settled_in_the_open() {
             told.contains("The last Kettle (item kettle) was sold twice"),
             "{told}"
         );
-        assert_eq!(one.status().await.exceptions, 3, "{told}");
+        assert_eq!(listed(&told), 3, "{told}");
         assert_eq!(
             other.sells("scan kettle / cash").await.totals.total.minor(),
             800

@@ -4,7 +4,7 @@ use futures::future::join_all;
 use sale::{Event, Refusal};
 
 use crate::store::{Lane, Store, runtime};
-use crate::till::NOTHING;
+use crate::till::{NOTHING, listed};
 
 const PROMOTIONS: &str = r#"schema = 1
 promotion = [
@@ -195,7 +195,7 @@ fn a_risk_has_a_name_and_what_comes_of_it_is_settled_by_a_manager() {
             .is_told("Offer last went past its limit of 1 by 1")
             .await;
         assert!(told.contains("was overspent by 25.00"), "{told}");
-        assert_eq!(other.status().await.exceptions, 2, "{told}");
+        assert_eq!(listed(&told), 2, "{told}");
         for number in 1..=2 {
             let (client, path) = (
                 other.client.clone(),

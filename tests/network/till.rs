@@ -197,3 +197,8 @@ impl Store {
 }
 
 pub const NOTHING: &str = "Nothing to look at.";
+
+/// How many exceptions a list names: each begins with its number, and the rest is indented.
+pub fn listed(told: &str) -> usize {
+    told.lines().filter(|line| !line.starts_with(' ')).count()
+}
