@@ -281,7 +281,7 @@ impl<'a> Finder<'a> {
             let at = at as usize;
             let entrant = &entrants[at];
             if entrant.glance.takes_all_met && !class.keys.fee {
-                if class.pieces || !matches!(entrant.act.what, What::Set { .. }) {
+                if cell.is_piece || !matches!(entrant.act.what, What::Set { .. }) {
                     add(at, 0);
                 }
                 continue;

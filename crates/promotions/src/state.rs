@@ -91,8 +91,6 @@ impl Sums {
 #[derive(Debug)]
 pub(crate) struct Class {
     pub keys: LineKeys,
-    /// Whether its lines are pieces rather than weights.
-    pub pieces: bool,
     /// The promotions that such a line may meet, by place in the book, ascending.
     pub met: Vec<u32>,
 }
@@ -140,10 +138,9 @@ impl<'b> State<'b> {
             *class.or_insert(next)
         });
         let class_of = class_of.collect();
-        let classes = classes.into_keys().map(|(keys, pieces)| Class {
+        let classes = classes.into_keys().map(|(keys, _)| Class {
             met: book.met_by(&keys, among),
             keys,
-            pieces,
         });
         State {
             classes: classes.collect(),
@@ -172,7 +169,6 @@ impl<'b> State<'b> {
             let met = class.met.iter().copied();
             Class {
                 keys: class.keys.clone(),
-                pieces: class.pieces,
                 met: met.filter(|met| stays(at, *met as usize)).collect(),
             }
         };

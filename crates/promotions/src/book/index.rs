@@ -90,7 +90,7 @@ impl Index {
     }
 }
 
-/// Of two ascending lists.
+/// Merges two ascending lists, keeping each number once.
 fn union(one: Vec<u32>, other: &[u32]) -> Vec<u32> {
     if other.is_empty() {
         return one;

@@ -1,6 +1,6 @@
 //! Volume discounts (`steps`) count only the units that no other offer takes.
 //!
-//! The pool is first solved as if every unit counted. That is an upper bound, and nearly always the answer.
+//! The pool is first solved as if every unit counted. That is an upper bound, and the answer for most small baskets.
 //! If a discount ends up with too few units, only the cells connected to it are solved again, by branch and
 //! bound: it either drops a step or is made to take enough units.
 //!

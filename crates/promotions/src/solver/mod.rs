@@ -328,9 +328,10 @@ pub(crate) fn choose(
         proven: true,
     };
     let best = dominant::narrow(&mut kinds, offers);
-    // Most kinds are left in no offer. The search does not see them.
-    let callers = Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].places.is_empty()));
-    if callers.is_empty() {
+    // Most kinds are now in no offer, so the search gets only the others.
+    let original_index =
+        Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].places.is_empty()));
+    if original_index.is_empty() {
         return chosen;
     }
     kinds.retain(|kind| !kind.places.is_empty());
@@ -374,7 +375,7 @@ pub(crate) fn choose(
     }
     work.spend(exact.spent() + simple.spent());
     for (kind, _) in chosen.sets.iter_mut().flat_map(|set| &mut set.units) {
-        *kind = callers[*kind];
+        *kind = original_index[*kind];
     }
     chosen.sets.sort_by_key(|set| set.offer);
     chosen
