@@ -23,10 +23,39 @@ pub const PROMOTIONS: [usize; 4] = [10, 100, 1_000, 10_000];
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Product {
     pub id: String,
+    /// Empty where the item has none; so is the brand.
     pub category: String,
     pub brand: String,
     /// Over zero, in cents.
     pub price_minor: i64,
+}
+
+impl Product {
+    /// Its id as a promotion file writes it.
+    pub fn quoted_id(&self) -> String {
+        quoted(&self.id)
+    }
+
+    /// The key of a promotion file that selects its category, or only the product if it has none.
+    pub fn select_category(&self) -> String {
+        match self.category.trim() {
+            "" => format!("items = [{}]", self.quoted_id()),
+            category => format!("departments = [{}]", quoted(category)),
+        }
+    }
+
+    /// The keys that select its brand within its category, or the whole category if it has no brand.
+    fn select_brand(&self) -> String {
+        let category = self.select_category();
+        match self.brand.trim() {
+            "" => category,
+            brand => format!("{category}\nbrands = [{}]\nmatch = \"all\"", quoted(brand)),
+        }
+    }
+}
+
+fn quoted(name: &str) -> String {
+    toml::Value::from(name).to_string()
 }
 
 /// A small generator (splitmix64), so that every run measures the same.
@@ -148,20 +177,17 @@ fn promotion(products: &[&Product], bought: &[&Product], dice: &mut SplitMix) ->
         false => products[dice.roll(products.len())],
     };
     let (item, other) = (pick(dice), pick(dice));
-    let category = format!("departments = [\"{}\"]", item.category);
+    let category = item.select_category();
     let alike: Vec<String> = (0..3 + dice.roll(6))
-        .map(|_| format!("\"{}\"", pick(dice).id))
-        .chain([format!("\"{}\"", item.id)])
+        .map(|_| pick(dice).quoted_id())
+        .chain([item.quoted_id()])
         .collect();
     let alike = format!("items = [{}]", alike.join(", "));
     let rate = 5 + dice.roll(30);
     let units = 2 + dice.roll(3) as i64;
     match dice.roll(20) {
         0..=4 => format!("percent_off = {rate}\n{alike}"),
-        5..=6 => format!(
-            "percent_off = {rate}\n{category}\nbrands = [\"{}\"]\nmatch = \"all\"",
-            item.brand
-        ),
+        5..=6 => format!("percent_off = {rate}\n{}", item.select_brand()),
         7..=8 => format!("amount_off = {}\n{alike}", price(item.price_minor / 10)),
         9..=12 => format!(
             "n_for = {{ units = {units}, price = {} }}\n{alike}",
@@ -170,14 +196,14 @@ fn promotion(products: &[&Product], bought: &[&Product], dice: &mut SplitMix) ->
         13 => format!("cheapest = {{ of = {units} }}\n{alike}"),
         14 => format!("cheapest = {{ of = 3, percent_off = {rate} }}\n{category}"),
         15..=16 => format!(
-            "set = {{ price = {}, parts = [{{ items = [\"{}\"] }}, {{ items = [\"{}\"] }}] }}",
+            "set = {{ price = {}, parts = [{{ items = [{}] }}, {{ items = [{}] }}] }}",
             price((item.price_minor + other.price_minor) * 8 / 10),
-            item.id,
-            other.id
+            item.quoted_id(),
+            other.quoted_id()
         ),
         17 => format!(
-            "set = {{ parts = [{{ units = 2, {category} }}, {{ percent_off = {rate}, departments = [\"{}\"] }}] }}",
-            other.category
+            "set = {{ parts = [{{ units = 2, {category} }}, {{ percent_off = {rate}, {} }}] }}",
+            other.select_category()
         ),
         18 => format!("steps = [{{ units = 3, percent_off = {rate} }}]\n{category}"),
         _ => format!(
@@ -245,4 +271,32 @@ pub fn made_up() -> (Vec<Product>, Vec<Vec<BasketLine>>) {
     });
     let baskets = baskets.collect();
     (products, baskets)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{CompiledBook, PromotionFile};
+
+    #[test]
+    fn any_names_of_a_catalog_make_a_book() {
+        for (id, category, brand) in [
+            ("1", "", "National"),
+            ("2", "milk", ""),
+            ("3", " ", " "),
+            ("12\" pan", "pots \\ pans", "Joe's \"Best\""),
+            ("5", "two\nlines", "Müller"),
+        ] {
+            let product = Product {
+                id: id.to_owned(),
+                category: category.to_owned(),
+                brand: brand.to_owned(),
+                price_minor: 199,
+            };
+            let text = promotions(&[&product], &[], 200, 1);
+            let book = PromotionFile::parse(&text)
+                .and_then(|file| CompiledBook::compile(&file, Currency::USD));
+            assert_eq!(book.err(), None, "{product:?}");
+        }
+    }
 }

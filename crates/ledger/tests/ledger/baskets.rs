@@ -49,7 +49,7 @@ fn of_the_week(folder: &Path) -> Vec<Basket> {
         let price = Money::parse(&row[7], Currency::USD).expect("a price");
         let product = Product {
             id: row[0].to_owned(),
-            category: row[2].replace('"', ""),
+            category: row[2].to_owned(),
             brand: row[4].to_owned(),
             price_minor: price.minor(),
         };

@@ -53,7 +53,7 @@ fn real(folder: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
         .iter()
         .map(|row| Product {
             id: row[0].to_owned(),
-            category: row[2].replace('"', "") + ".",
+            category: row[2].to_owned(),
             brand: row[4].to_owned(),
             price_minor: Money::parse(&row[7], Currency::USD)
                 .map_or(100, Money::minor)
@@ -109,12 +109,12 @@ fn competing(popular: &[&Product], number: usize, dice: &mut SplitMix) -> String
     };
     let list = |dice: &mut SplitMix, least: usize| {
         let items: Vec<String> = (0..least + dice.roll(12))
-            .map(|_| format!("\"{}\"", pick(dice).id))
+            .map(|_| pick(dice).quoted_id())
             .collect();
         format!("items = [{}]", items.join(", "))
     };
     let item = pick(dice);
-    let category = format!("departments = [\"{}\"]", item.category);
+    let category = item.select_category();
     let (rate, units) = (5 + dice.roll(35), 2 + dice.roll(3) as i64);
     let for_price = price((item.price_minor * units * (70 + dice.roll(25) as i64) / 100).max(1));
     match number % 12 {

@@ -232,8 +232,8 @@ fn real(folder: &Path) -> anyhow::Result<Store> {
 fn product(item: &Item) -> Product {
     Product {
         id: item.id.0.clone(),
-        category: item.department.0.replace('"', ""),
-        brand: item.brand.clone().unwrap_or_default().replace('"', ""),
+        category: item.department.0.clone(),
+        brand: item.brand.clone().unwrap_or_default(),
         price_minor: item.price.minor(),
     }
 }
