@@ -142,6 +142,10 @@ fn what_is_wrong_has_its_line_and_a_hint() {
         ],
     );
     check(
+        &with("percent_off = 5\nbrands = [\"Acme\", \" \"]"),
+        &["line 5: a name in brands is empty: write the name, or take it out of the list"],
+    );
+    check(
         &with("percent_off = 5\nfrom = 2026-05-02\nuntil = 2026-05-01"),
         &[
             "line 3: it ends before it begins: until is the last day: write one that is not before from",

@@ -252,7 +252,15 @@ impl<'i> Reader<'i> {
         let mut names = BTreeSet::new();
         for entry in self.array(node, &list).unwrap_or_default() {
             match &entry.value {
-                Value::Text(text) if !text.trim().is_empty() => {
+                Value::Text(text) if text.trim().is_empty() => {
+                    let message = format!("a name in {key} is empty");
+                    self.problem(
+                        entry.at,
+                        message,
+                        "write the name, or take it out of the list",
+                    );
+                }
+                Value::Text(text) => {
                     names.insert(make(text.trim().to_owned()));
                 }
                 _ => self.problem(entry.at, format!("this is not one of {key}"), hint),
