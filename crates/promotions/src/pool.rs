@@ -98,6 +98,16 @@ impl Alone {
 
 /// Gives the entrants to the open cells.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
+    let split: Vec<Entrant<'_>>;
+    let mut entrants = entrants;
+    if entrants.iter().any(|entrant| entrant.is_misjudged(state)) {
+        split = entrants
+            .iter()
+            .flat_map(|entrant| entrant.by_amount(state))
+            .collect();
+        entrants = &split;
+        state.proven &= !entrants.iter().any(|entrant| entrant.is_misjudged(state));
+    }
     let cheapest = Cheapest::split(state, entrants);
     let rewards = entrants.iter().map(|entrant| reward(state, entrant));
     let mut asked = Asked {
@@ -146,7 +156,8 @@ fn best_plan(
     };
     let before = work.spent();
     if !offers.is_empty() {
-        let (kinds, members) = kinds(state, &choices, &plan.alone, &offers);
+        let (mut kinds, mut members) = kinds(state, &choices, &plan.alone, &offers);
+        add_tokens(asked, &owners, &mut kinds, &mut members);
         let chosen = solver::choose(kinds, &offers, (state.search, 0), work);
         plan.proven = chosen.proven;
         plan.add(asked, &chosen.sets, &owners, members);
@@ -199,7 +210,9 @@ impl Choices {
         (offers, owners): (&[SetOffer], &[usize]),
     ) -> Choices {
         let finder = Finder::new(asked, owners);
-        let by_price = asked.entrants.iter().any(|entrant| entrant.glance.by_price);
+        let by_price =
+            |entrant: &Entrant<'_>| entrant.glance.by_price || entrant.variant != Variant::Whole;
+        let by_price = asked.entrants.iter().any(by_price);
         let mut different = vec![Choice::default()];
         let mut of_class = vec![0; state.classes.len()];
         let (mut alone, mut places) = (Vec::new(), Vec::with_capacity(owners.len()));
@@ -221,7 +234,7 @@ impl Choices {
         });
         let of_cell = of_cell.collect();
         // The search does this as well. Where many cells are alike, it is quicker here.
-        if 2 * different.len() <= state.cells.len() {
+        if !by_price && 2 * different.len() <= state.cells.len() {
             let mut lists = Vec::from_iter(different.iter_mut().map(|choice| &mut choice.places));
             solver::drop_dominated(&mut lists, offers);
         }
@@ -280,7 +293,8 @@ impl<'a> Finder<'a> {
             };
             let at = at as usize;
             let entrant = &entrants[at];
-            if entrant.glance.takes_all_met && !class.keys.fee {
+            if entrant.glance.takes_all_met && entrant.variant == Variant::Whole && !class.keys.fee
+            {
                 if cell.is_piece || !matches!(entrant.act.what, What::Set { .. }) {
                     add(at, 0);
                 }
@@ -511,13 +525,20 @@ fn set_offers(state: &State<'_>, asked: &Asked<'_>) -> (Vec<SetOffer>, Vec<usize
         let shape = match &entrant.act.what {
             What::Set { offer, .. } => Arc::clone(&offer.shape),
             // Limited: each unit is a set of its own.
-            What::Unit { .. } if entrant.is_limited() => Arc::new(Shape::Parts {
-                parts: vec![solver::Part {
-                    units: 1,
-                    reward: asked.rewards[at],
-                }],
-                whole: Reward::Nothing,
-            }),
+            What::Unit { .. } if entrant.is_limited() => {
+                let rewards: &[Reward] = match entrant.variant {
+                    // The second part is a token, see `add_tokens`.
+                    Variant::Off(off) => &[Reward::Amount(off), Reward::Nothing],
+                    _ => &[asked.rewards[at]],
+                };
+                let parts = rewards
+                    .iter()
+                    .map(|&reward| solver::Part { units: 1, reward });
+                Arc::new(Shape::Parts {
+                    parts: parts.collect(),
+                    whole: Reward::Nothing,
+                })
+            }
             _ => continue,
         };
         offers.push(SetOffer {
@@ -577,6 +598,23 @@ fn kinds(
         members.of_kind.push(from..from + alike.len());
     }
     (kinds, members)
+}
+
+/// The variants of a limited discount share its limit as imaginary units, of which each of their sets takes one.
+fn add_tokens(asked: &Asked<'_>, owners: &[usize], kinds: &mut Vec<Kind>, members: &mut Members) {
+    let offers = owners.iter().map(|at| &asked.entrants[*at]).enumerate();
+    let variants = Vec::from_iter(offers.filter(|(_, of)| matches!(of.variant, Variant::Off(_))));
+    for of_act in variants.chunk_by(|(_, one), (_, other)| std::ptr::eq(one.act, other.act)) {
+        let places = of_act.iter().map(|&(offer, _)| Place { offer, part: 1 });
+        kinds.push(Kind {
+            value: 0,
+            alone: 0,
+            count: of_act[0].1.times_max.unwrap_or(u32::MAX),
+            title: 0,
+            places: places.collect(),
+        });
+        members.of_kind.push(0..0);
+    }
 }
 
 /// Assigns units of kinds to sets, those of earlier cells first.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use smallvec::SmallVec;
 
 use super::{Alone, Asked, Members, Variant, unit_off};
-use crate::book::What;
+use crate::book::{Act, What};
 use crate::solver::ChosenSet;
 use crate::state::State;
 
@@ -90,7 +90,7 @@ impl Plan {
             .sum()
     }
 
-    /// The search limits each variant of a promotion separately. This keeps the best sets of them all.
+    /// A search may limit each variant of an act separately. This keeps the best sets of them all.
     pub fn share_limits(&mut self, state: &State<'_>, asked: &Asked<'_>) {
         let shares = |set: &mut PlannedSet| {
             let entrant = &asked.entrants[set.entrant];
@@ -101,10 +101,10 @@ impl Plan {
             let alone = set.units.iter().map(|(cell, _)| self.alone[*cell].sum());
             Reverse(set.value(state, asked) - alone.sum::<i64>())
         });
-        let mut given: BTreeMap<usize, u32> = BTreeMap::new();
+        let mut given: BTreeMap<*const Act, u32> = BTreeMap::new();
         for set in limited {
             let entrant = &asked.entrants[set.entrant];
-            let times = given.entry(entrant.promotion).or_default();
+            let times = given.entry(entrant.act).or_default();
             *times += 1;
             if Some(*times) <= entrant.times_max {
                 self.sets.push(set);

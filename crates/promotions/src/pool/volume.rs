@@ -5,7 +5,8 @@
 //! bound: it either drops a step or is made to take enough units.
 //!
 //! Moving a unit to the discount loses at least the difference to its best single discount. So the units that are in no
-//! set and lose least give a good first answer, and the search only considers units that could improve on it.
+//! set and lose least give a good first answer, and the search only considers units that could improve on it. A discount
+//! that another beats on all of its goods is left out before any search.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -13,7 +14,8 @@ use std::sync::Arc;
 
 use super::plan::PlannedSet;
 use super::{
-    Alone, Asked, Choice, Choices, Plan, best_alone, kinds, reached, set_offers, unit_off,
+    Alone, Asked, Choice, Choices, Plan, add_tokens, best_alone, kinds, reached, set_offers,
+    unit_off,
 };
 use crate::book::{CompiledBook, What};
 use crate::solver::{self, Kind, Part, Place, Reward, Search, SetOffer, Shape, Work};
@@ -53,7 +55,7 @@ enum Claim {
     None,
     /// No other offer gets any of its units.
     All,
-    /// The search picks enough units, as a set that earns a bonus.
+    /// The search picks enough units, each in a set that earns a bonus.
     Enough,
 }
 
@@ -112,6 +114,14 @@ impl Pool<'_> {
         for volume in &mut volumes {
             while volume.needed() > 1 && !self.can_pay_off(asked, &alone, volume) {
                 volume.step_down();
+            }
+        }
+        // The last first, so that of two that give the same the earlier stays.
+        for at in (0..volumes.len()).rev() {
+            while (0..volumes.len())
+                .any(|other| other != at && self.dominates(asked, &volumes[other], &volumes[at]))
+            {
+                volumes[at].step_down();
             }
         }
         set_rewards(asked, &volumes);
@@ -203,6 +213,18 @@ impl Pool<'_> {
         sum >= 0
     }
 
+    /// Whether all units of the second discount could always go to the first, and get at least as much.
+    fn dominates(&self, asked: &Asked<'_>, volume: &Volume<'_>, other: &Volume<'_>) -> bool {
+        let off = |of: &Volume<'_>, cell| self.off(asked, (of.entrant, of.reward()), cell);
+        let gives_as_much = |&cell: &usize| {
+            volume.cells.binary_search(&cell).is_ok() && off(volume, cell) >= off(other, cell)
+        };
+        volume.plain
+            && other.plain
+            && (2..=other.needed()).contains(&volume.needed())
+            && other.cells.iter().all(gives_as_much)
+    }
+
     fn off(&self, asked: &Asked<'_>, (at, reward): (usize, Reward), cell: usize) -> i64 {
         let cell = &self.state.cells[cell];
         unit_off(self.state, (&asked.entrants[at], reward), cell, cell.now)
@@ -247,6 +269,33 @@ impl Pool<'_> {
         volumes
             .iter()
             .position(|volume| self.missing(asked, (plan, &loose), volume) > 0)
+    }
+
+    /// The discount with too few units without which the plan loses most, because deciding it cuts off most of the
+    /// search. One that has them claimed already comes before all others.
+    fn costliest_short(
+        &self,
+        asked: &Asked<'_>,
+        plan: &Plan,
+        volumes: &[Volume<'_>],
+    ) -> Option<usize> {
+        let loose = plan.loose(self.state);
+        let loss = |volume: &Volume<'_>, cell: usize| {
+            let mut others = self.choices.of(cell).alone.to_vec();
+            others.retain(|at| *at != volume.entrant);
+            let without = best_alone(self.book, self.state, asked, &others, cell);
+            (plan.alone[cell].sum() - without.sum()) * loose[cell]
+        };
+        let volumes = volumes.iter().enumerate();
+        let short = volumes.filter(|(_, volume)| self.missing(asked, (plan, &loose), volume) > 0);
+        let costliest = short.min_by_key(|(_, volume)| {
+            let promotion = asked.entrants[volume.entrant].promotion;
+            let is_given = |cell: &&usize| loose[**cell] > 0 && plan.alone[**cell].is_of(promotion);
+            let given = volume.cells.iter().filter(is_given);
+            let loss: i64 = given.map(|cell| loss(volume, *cell)).sum();
+            (volume.claim == Claim::None, Reverse(loss))
+        });
+        costliest.map(|(at, _)| at)
     }
 
     /// What a unit of each of its cells gets less from a discount than alone, where that is `below` a limit; least first.
@@ -483,7 +532,7 @@ impl<'v> Repair<'_, 'v> {
         if value <= self.best.value {
             return;
         }
-        let Some(short) = self.pool.first_short(asked, &plan, &volumes) else {
+        let Some(short) = self.pool.costliest_short(asked, &plan, &volumes) else {
             self.best = Answer {
                 value,
                 plan,
@@ -494,6 +543,14 @@ impl<'v> Repair<'_, 'v> {
         // Even the bonus did not get it enough units, so no better plan does.
         if volumes[short].claim != Claim::None {
             return;
+        }
+        // The plan at the root was mended already.
+        if value < self.bound {
+            let mended = self.pool.first_answer(asked, plan.clone(), volumes.clone());
+            if mended.value > self.best.value {
+                self.best = mended;
+            }
+            set_rewards(asked, &volumes);
         }
         let (mut claimed, mut lower) = (volumes.clone(), volumes);
         let volume = &claimed[short];
@@ -590,8 +647,10 @@ impl<'v> Repair<'_, 'v> {
         }
         let (mut offers, mut owners) = set_offers(state, asked);
         let (mut kinds, mut members) = kinds(state, &choices, &plan.alone, &offers);
-        // The bonus is an imaginary free unit, worth more than a better plan can lose by taking the set.
+        add_tokens(asked, &owners, &mut kinds, &mut members);
+        // Each unit that is picked earns a bonus: an imaginary free unit, worth more than a better plan can lose.
         let bonus = (self.bound - self.best.value).max(0) + 1;
+        let mut bonuses = 0;
         for volume in volumes
             .iter()
             .filter(|volume| volume.claim == Claim::Enough)
@@ -608,17 +667,15 @@ impl<'v> Repair<'_, 'v> {
                 Kind {
                     value: bonus,
                     alone: 0,
-                    count: 1,
+                    count: volume.needed() as u32,
                     title,
                     places,
                 },
             );
             members.of_kind.insert(at, 0..0);
-            let parts = [
-                (volume.needed() as u32, volume.reward()),
-                (1, Reward::Amount(bonus)),
-            ];
-            let parts = parts.map(|(units, reward)| Part { units, reward }).into();
+            bonuses += volume.needed() * bonus;
+            let parts = [volume.reward(), Reward::Amount(bonus)];
+            let parts = parts.map(|reward| Part { units: 1, reward }).into();
             offers.push(SetOffer {
                 shape: Arc::new(Shape::Parts {
                     parts,
@@ -630,7 +687,6 @@ impl<'v> Repair<'_, 'v> {
             owners.push(volume.entrant);
         }
         plan.sets.retain(|set| !self.region[set.units[0].0]);
-        let bonuses = (owners.len() - self.pool.owners.len()) as i64 * bonus;
         let beat = self.best.value + bonuses - plan.value(state, asked);
         let chosen = solver::choose(kinds, &offers, (Search::Best, beat), &mut self.work);
         self.exact &= chosen.proven;

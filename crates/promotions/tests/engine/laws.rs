@@ -193,7 +193,7 @@ fn ten_thousand_baskets_price_the_same_everywhere() {
             hash = (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
         }
     }
-    assert_eq!(format!("{hash:016x}"), "7702da425cf81d05");
+    assert_eq!(format!("{hash:016x}"), "39233fc135899094");
 }
 
 /// Very many sets compete for a few units, so that the search ends before the proof: the answer is

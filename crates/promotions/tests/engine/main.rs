@@ -10,6 +10,7 @@ mod golden;
 mod groups;
 mod guide;
 mod laws;
+mod limited;
 mod makers_coupons;
 mod refunds;
 mod schema;

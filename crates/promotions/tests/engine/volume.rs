@@ -7,7 +7,9 @@ use crate::common::{basket, book, priced};
 #[test]
 fn r3_a_step_counts_only_its_own_units_and_the_result_is_the_best() {
     let mut dice = SplitMix(3);
-    for _ in 0..150 {
+    // The second discount's goods overlap the first's, are the same, are fewer, or are more.
+    let seconds = ["['b', 'c']", "['a', 'b']", "['b']", "['a', 'b', 'c']"];
+    for second in seconds.into_iter().cycle().take(200) {
         let mut steps = |items| {
             let (from, rate) = (2 + dice.roll(2), 10 + dice.roll(20));
             format!(
@@ -16,7 +18,7 @@ fn r3_a_step_counts_only_its_own_units_and_the_result_is_the_best() {
         };
         let all = [
             steps("['a', 'b']"),
-            steps("['b', 'c']"),
+            steps(second),
             format!("percent_off = {}\nitems = ['a']", 1 + dice.roll(40)),
             format!(
                 "set = {{ price = {}, parts = [{{ items = ['a', 'b'] }}, {{ items = ['c'] }}] }}",

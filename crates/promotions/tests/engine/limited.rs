@@ -1,0 +1,47 @@
+//! A discount that is limited to some units goes to those that save most by it, whatever their floors and weights.
+
+use promotions::workload::SplitMix;
+
+use crate::common::{basket, book, priced};
+
+#[test]
+fn the_heaviest_line_gets_an_amount_off_each_kilogram() {
+    let book = book(&["p: amount_off = '1.00'; everything = true; limit = { basket = 1 }"]);
+    let pricing = priced(&book, &basket(&["ham 500g 2000", "melon 3000g 200"]));
+    assert_eq!(pricing.total().minor(), 300);
+}
+
+#[test]
+fn a_cap_over_floors_is_not_called_proven() {
+    let book =
+        book(&["p: percent_off = 50; everything = true; cap = '20.00'; limit = { basket = 1 }"]);
+    let pricing = priced(&book, &basket(&["gin 1 2000 floor:1900", "wine 1 1000"]));
+    assert!(pricing.total().minor() == 500 || !pricing.proven);
+}
+
+#[test]
+fn floors_cost_the_customer_no_more_than_they_must() {
+    let mut dice = SplitMix(5);
+    for _ in 0..300 {
+        let (limit, tenths) = (1 + dice.roll(3), 1 + dice.roll(4) as i64);
+        let limited =
+            format!("half: percent_off = 50; everything = true; limit = {{ basket = {limit} }}");
+        let plain = format!("plain: percent_off = {tenths}0; items = ['a']");
+        let (mut lines, mut best, mut gains) = (Vec::new(), 0, Vec::new());
+        for _ in 0..2 + dice.roll(4) {
+            let (item, pieces) = (["a", "b"][dice.roll(2)], 1 + dice.roll(2));
+            let price = 100 * (1 + dice.roll(9) as i64);
+            let floor = price * [0, 0, 7, 9, 10][dice.roll(5)] / 10;
+            lines.push(format!("{item} {pieces} {price} floor:{floor}"));
+            let plain = if item == "a" { price * tenths / 10 } else { 0 };
+            let [plain, half] = [plain, price / 2].map(|off| off.min(price - floor));
+            best += plain * pieces as i64;
+            gains.extend(vec![half - plain; pieces]);
+        }
+        gains.sort_unstable();
+        best += gains.iter().rev().take(limit).sum::<i64>();
+        let basket = basket(&Vec::from_iter(lines.iter().map(String::as_str)));
+        let pricing = priced(&book(&[&limited, &plain]), &basket);
+        assert_eq!(pricing.total().minor(), best, "{limited} {plain} {lines:?}");
+    }
+}
