@@ -2,22 +2,22 @@
 //!
 //! An event puts what this lane knows about them into the open sale, so that the sale has the same price
 //! wherever it is computed. The limits are checked with every change of the sale and once more when payment
-//! begins. A
-//! promotion with an unknown limit is not given.
+//! begins. A promotion with an unknown limit is not given.
 //!
 //! A sale is only given what it can get the rights to, see `rights`.
 
 use std::collections::BTreeMap;
 
-use promotions::{CompiledBook, GivenBefore, PromotionId, PromotionLimits, limited};
+use promotions::{
+    Basket, CompiledBook, GivenBefore, Pricing, PromotionId, PromotionLimits, Shopper, evaluate,
+    limited,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::price::{basket_of, shopper_of};
+use crate::price::{basket_of, shopper_of, shopper_with};
 use crate::rights::Cover;
-use crate::{
-    Cart, CartPhase, Context, Demand, Event, LocalTime, Register, Scarce, Totals, evolve, price,
-};
+use crate::{Cart, CartPhase, Context, Demand, Event, LocalTime, Register, Scarce, evolve};
 
 /// How often a promotion was given, as far as a lane knows, minus returns.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -151,14 +151,9 @@ pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Opti
             given.insert(id.0.clone(), found.customer);
         }
     }
-    let mut told = cart.clone();
-    if let Some(standing) = &standing {
-        told.terms.standing.clone_from(standing);
-    }
-    told.terms.standing.history.given.extend(given.clone());
-    told.terms.rights = rights;
-    let offers = within_rights(&mut told, book, &limited, ctx);
-    let rights = told.terms.rights;
+    let mut shopper = shopper_with(cart, standing.as_deref().unwrap_or(&cart.terms.standing));
+    shopper.given.extend(by_id(&given));
+    let offers = within_rights(&mut rights, (cart, basket, &shopper), book, &limited, ctx);
     // Limits beyond what the sale can use do not matter.
     let pieces = cart.live_lines().map(|l| l.quantity.pieces().unwrap_or(1));
     let pieces = pieces.fold(0, i64::saturating_add);
@@ -184,9 +179,16 @@ pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Opti
     })
 }
 
+fn by_id(counts: &BTreeMap<String, u32>) -> impl Iterator<Item = (PromotionId, u32)> {
+    counts
+        .iter()
+        .map(|(id, count)| (PromotionId(id.clone()), *count))
+}
+
 /// Lowers a sale's limits until it can get the rights to all that it is given, and answers those.
 fn within_rights(
-    cart: &mut Cart,
+    left: &mut BTreeMap<String, u32>,
+    (cart, mut basket, shopper): (&Cart, Basket, &Shopper),
     book: &CompiledBook,
     limited: &[(&PromotionId, &PromotionLimits)],
     ctx: &Context<'_>,
@@ -196,13 +198,14 @@ fn within_rights(
     }
     // Less of one promotion can mean more of another. Each round lowers a limit, so this ends.
     loop {
-        let totals = price(cart, book, ctx.now, ctx.reference.settings().currency);
+        basket.rights = by_id(left).collect();
+        let pricing = evaluate(book, &basket, shopper, cart.promotions_at(ctx.now).into());
         let (mut cover, mut all, mut is_covered) = (Cover::default(), Vec::new(), true);
         for (id, limits) in limited {
-            for demand in uses(cart, &totals, &id.0, limits) {
+            for demand in uses(cart, &pricing, id, limits) {
                 if let Err((missing, _)) = cover.meet(&demand, &cart.rights, ctx) {
                     let most = u32::try_from(demand.right.units - missing).unwrap_or(0);
-                    let limit = cart.terms.rights.entry(id.0.clone()).or_insert(u32::MAX);
+                    let limit = left.entry(id.0.clone()).or_insert(u32::MAX);
                     is_covered &= *limit <= most;
                     *limit = most.min(*limit);
                 }
@@ -216,17 +219,10 @@ fn within_rights(
 }
 
 /// What a sale uses of each limit of a promotion.
-fn uses(cart: &Cart, totals: &Totals, id: &str, limits: &PromotionLimits) -> Vec<Demand> {
-    let times: i64 = totals
-        .times()
-        .filter(|(of, _)| *of == id)
-        .map(|(_, times)| i64::from(times))
-        .sum();
-    let parts = totals
-        .promotions
-        .iter()
-        .filter(|part| part.promotion == id && part.times > 0);
-    let worth = parts.map(|part| part.amount.minor()).sum();
+fn uses(cart: &Cart, pricing: &Pricing, id: &PromotionId, limits: &PromotionLimits) -> Vec<Demand> {
+    let times = i64::from(pricing.times().get(id).copied().unwrap_or(0));
+    let given = pricing.applied.iter().find(|given| given.promotion == *id);
+    let worth = given.map_or(0, |given| given.amount.minor());
     let (day, customer) = (Some(&cart.day), cart.customer.as_ref().map(|(id, ..)| id));
     let scopes = [
         (limits.store, None, None),
@@ -240,7 +236,7 @@ fn uses(cart: &Cart, totals: &Totals, id: &str, limits: &PromotionLimits) -> Vec
         .filter_map(|(limit, day, customer)| {
             let what = Scarce::Offer {
                 limit: limit?,
-                promotion: id.to_owned(),
+                promotion: id.0.clone(),
                 day: day.cloned(),
                 customer: customer.cloned(),
             };

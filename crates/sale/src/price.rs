@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::terms::{self, is_plain};
-use crate::{Cart, Line, LocalTime, PartTotal, TaxDetail, tax};
+use crate::{Cart, CustomerSnapshot, Line, LocalTime, PartTotal, TaxDetail, tax};
 
 /// One line's part of the totals.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -176,10 +176,14 @@ fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
 
 /// The customer, as the promotion engine sees them.
 pub fn shopper_of(cart: &Cart) -> Shopper {
+    shopper_with(cart, &cart.terms.standing)
+}
+
+/// The same, by other knowledge of the customer than the sale has.
+pub(crate) fn shopper_with(cart: &Cart, standing: &CustomerSnapshot) -> Shopper {
     let Some((id, _, tier)) = &cart.customer else {
         return Shopper::default();
     };
-    let standing = &cart.terms.standing;
     let given = standing.history.given.iter();
     Shopper {
         id: Some(id.clone()),
