@@ -88,6 +88,11 @@ impl Wallet {
             .sum()
     }
 
+    fn last_use_ms(&self, what: &Scarce) -> u64 {
+        let last = self.uses.get(what).and_then(|uses| uses.last());
+        last.map_or(0, |(at_ms, _)| *at_ms)
+    }
+
     /// Begins a request, which [`Wallet::answered`] must end.
     pub fn ask(&mut self, right: Right, now_ms: u64) -> Want {
         self.last.number += 1;
@@ -116,9 +121,14 @@ impl Wallet {
             && share.right.units > 0
         {
             let lease_ms = lease_ms(share.right.what.kind());
+            // No command waits for a top-up, so it has been idle since its offer was last used.
+            let used_ms = match want.share.right.units {
+                0 => self.last_use_ms(&share.right.what),
+                _ => now_ms,
+            };
             self.leases.push(Lease {
                 share,
-                used_ms: now_ms,
+                used_ms,
                 ends_ms: asked_ms + lease_ms - lease_ms / DRIFT_ONE_IN,
             });
         }

@@ -125,6 +125,26 @@ fn a_holder_stops_before_the_fence_however_late_its_grant_and_however_clocks_dri
 }
 
 #[test]
+fn a_late_top_up_goes_back_thirty_seconds_after_the_last_sale() {
+    let (mut shop, mut wallet) = (Shop::with_lanes("ab"), Wallet::new(1));
+    let one = Right {
+        what: offer(),
+        units: 1,
+    };
+    let want = wallet.ask(one, 0);
+    let grant = claim(&mut shop, 'a', 1, offer(), (1, 0));
+    wallet.answered(&want, Some(&grant), 0);
+    wallet.spend(&wallet.shares(1_000), 1_000);
+
+    let want = wallet.top_ups(&shop.view(), 29_000).unwrap().remove(0);
+    let grant = claim(&mut shop, 'a', 2, offer(), (0, want.ahead));
+    wallet.answered(&want, Some(&grant), 29_000);
+    let mut returned = |now_ms| wallet.review(&shop.view(), lane('a'), now_ms).unwrap();
+    assert_eq!(returned(30_999), [id(1)]);
+    assert_eq!(returned(31_000), [id(1), id(2)]);
+}
+
+#[test]
 fn points_that_are_held_stay_held_when_their_customer_is_merged() {
     let (mut shop, mut journal) = (Shop::with_lanes("ab"), Journal::of('a'));
     let mut happens = |shop: &mut Shop, text| {
