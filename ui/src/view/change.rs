@@ -5,7 +5,7 @@ use money::Money;
 use sale::Receipt;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::keys::short;
+use super::keys::{entry, said, short};
 use super::layout::grid;
 use super::panel::tender_word;
 use crate::commands::{Action, info};
@@ -13,6 +13,7 @@ use crate::message::Message;
 use crate::numbers::{given_back, given_in};
 use crate::theme;
 
+const ENTRY_HEIGHT: f32 = 60.0;
 const KEYS_HEIGHT: f32 = 78.0;
 const PIECE_WIDTH: f32 = 136.0;
 const PIECE_HEIGHT: f32 = 62.0;
@@ -33,6 +34,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     };
     let top = inner.with_max_y(inner.top() + 44.0);
     c.left(top, title, theme::strong(34.0), ink);
+    if !c.model.entry.is_empty() || said(c).is_some() {
+        let beside = top.with_min_x(top.left() + top.width() / 3.0);
+        entry(c, beside.with_min_y(top.bottom() - ENTRY_HEIGHT));
+    }
     let keys = inner.with_min_y(inner.bottom() - KEYS_HEIGHT);
     let middle = Rect::from_min_max(
         pos2(inner.left(), top.bottom()),

@@ -170,7 +170,7 @@ fn announce(c: &mut Canvas<'_>, rect: Rect, notice: Option<&Notice>) {
 }
 
 /// What is to be said: that the lane is away or slow, or the last notice.
-fn said(c: &Canvas<'_>) -> Option<Notice> {
+pub fn said(c: &Canvas<'_>) -> Option<Notice> {
     let waiting = c.model.outbox.len().to_string();
     let words = |kind, message: String, hint: &'static str| Notice {
         kind,

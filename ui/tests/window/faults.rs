@@ -111,6 +111,15 @@ fn an_open_exception_is_announced_and_moves_nothing() {
 }
 
 #[test]
+fn what_is_typed_or_said_is_shown_beside_the_change() {
+    let mut desk = Desk::signed_in();
+    desk.set(|inside| inside.exceptions = 1);
+    desk.play("{10001}, 50, F12, +Give back, -Ask one to sign in");
+    desk.play("[Waiting for a manager], +Ask one to sign in, +Give back");
+    desk.play("37*, +37*, +Give back");
+}
+
+#[test]
 fn f11_closing_asks_first() {
     let mut desk = Desk::signed_in();
     desk.take(Message::CloseAsked);
