@@ -55,6 +55,8 @@ struct Shared {
 struct Overlay {
     applied_index: u64,
     state: TentativeState,
+    /// Whether some copies could not be read. The disk may give them next time.
+    lacks_copies: bool,
 }
 
 impl TentativeReader {
@@ -110,15 +112,12 @@ impl Shared {
     ) -> Result<Arc<Overlay>, TableError> {
         let (journal, own) = (&self.journal, self.lane);
         let mut overlay = self.overlay();
-        if overlay.applied_index != applied_index {
-            let state = TentativeState::of(applied)?;
-            let is_quick = pending(journal, &state, |_| true) <= TAKEN_AT_ONCE_MAX;
+        if overlay.is_stale(applied_index) {
+            let anew = Overlay::empty(applied_index, applied)?;
+            let is_quick = pending(journal, &anew.state, |_| true) <= TAKEN_AT_ONCE_MAX;
             // Before the store has let this lane in, none of its entries can be taken.
             if is_quick || overlay.state.next(own).is_none() {
-                *overlay = Arc::new(Overlay {
-                    applied_index,
-                    state,
-                });
+                *overlay = Arc::new(anew);
             }
         }
         if pending(journal, &overlay.state, |lane| lane == own) > 0 {
@@ -157,19 +156,30 @@ fn pending(journal: &Journal, state: &TentativeState, counts: impl Fn(LaneId) ->
 }
 
 impl Overlay {
+    fn empty(applied_index: u64, applied: &dyn Tables) -> Result<Overlay, TableError> {
+        Ok(Overlay {
+            applied_index,
+            state: TentativeState::of(applied)?,
+            lacks_copies: false,
+        })
+    }
+
+    fn is_stale(&self, applied_index: u64) -> bool {
+        self.applied_index != applied_index || self.lacks_copies
+    }
+
     /// Whether it has so few entries, with those that were not taken yet, that somebody who asks could make it
     /// anew.
     fn is_quick_to_make(&self, journal: &Journal) -> bool {
-        self.state.taken() + pending(journal, &self.state, |_| true) <= TAKEN_AT_ONCE_MAX
+        let entries = self.state.taken() + pending(journal, &self.state, |_| true);
+        // Nobody knows how many were left out.
+        entries <= TAKEN_AT_ONCE_MAX && !self.lacks_copies
     }
 
     /// The state as of now with every entry that stands here.
     fn of_all(own: LaneId, journal: &Journal, state: &StateReader) -> Result<Overlay, LaneError> {
         let overlay = state.read_with_index(|applied_index, applied| {
-            let mut overlay = Overlay {
-                applied_index,
-                state: TentativeState::of(applied)?,
-            };
+            let mut overlay = Overlay::empty(applied_index, applied)?;
             overlay.take(journal, applied, own)?;
             overlay.take_copies(journal, applied, own);
             Ok::<_, TableError>(overlay)
@@ -206,9 +216,14 @@ impl Overlay {
         for lane in journal.heads().into_keys().filter(|lane| *lane != own) {
             if let Err(error) = self.take(journal, applied, lane) {
                 tracing::warn!(%error, %lane, "copies of a lane's entries do not count");
-                self.state.leave_out(lane);
+                self.leave_out(lane);
             }
         }
+    }
+
+    fn leave_out(&mut self, lane: LaneId) {
+        self.state.leave_out(lane);
+        self.lacks_copies = true;
     }
 }
 
@@ -254,13 +269,13 @@ impl LaneTables<'_> {
         ask(&self.overlay()?.state.over(self.applied, &journal))
     }
 
-    /// Whether what was asked for here may lack something that the store has agreed on.
+    /// Whether what was asked for here may lack something that the store has agreed on, or that has reached this lane.
     pub fn is_behind(&self) -> bool {
         let Some(overlay) = self.overlay.get() else {
             return false;
         };
         let (journal, own) = (&self.reader.journal, self.reader.lane);
-        overlay.applied_index != self.applied_index
+        overlay.is_stale(self.applied_index)
             || pending(journal, &overlay.state, |lane| lane != own) > TAKEN_AT_ONCE_MAX
     }
 
@@ -510,6 +525,19 @@ mod tests {
         assert_eq!(shop.stock(), (1, true));
         shop.reader.0.keep_up().unwrap();
         assert_eq!(shop.stock(), (1 + i64::try_from(MANY).unwrap(), false));
+    }
+
+    #[test]
+    fn copies_that_could_not_be_read_once_count_again_although_the_store_stands_still() {
+        for (count, at_once) in [(5, (5, false)), (2 * TAKEN_AT_ONCE_MAX, (0, true))] {
+            let mut shop = Shop::new();
+            assert_eq!(shop.stock(), (0, false));
+            shop.write(SIBLING, count);
+            Arc::make_mut(&mut shop.reader.0.overlay()).leave_out(SIBLING);
+            assert_eq!(shop.stock(), at_once);
+            shop.reader.0.keep_up().unwrap();
+            assert_eq!(shop.stock(), (i64::try_from(count).unwrap(), false));
+        }
     }
 
     /// Prices do not wait for what lanes wrote, nor do they need it.
