@@ -606,10 +606,18 @@ fn add_tokens(asked: &Asked<'_>, owners: &[usize], kinds: &mut Vec<Kind>, member
     let variants = Vec::from_iter(offers.filter(|(_, of)| matches!(of.variant, Variant::Off(_))));
     for of_act in variants.chunk_by(|(_, one), (_, other)| std::ptr::eq(one.act, other.act)) {
         let places = of_act.iter().map(|&(offer, _)| Place { offer, part: 1 });
+        // A door-buster's limit can be thousands, and every token is work for the search.
+        let units = kinds
+            .iter()
+            .map(|kind| kind.count)
+            .fold(0, u32::saturating_add);
         kinds.push(Kind {
             value: 0,
             alone: 0,
-            count: of_act[0].1.times_max.unwrap_or(u32::MAX),
+            count: of_act[0]
+                .1
+                .times_max
+                .map_or(units, |limit| limit.min(units)),
             title: 0,
             places: places.collect(),
         });

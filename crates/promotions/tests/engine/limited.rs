@@ -23,7 +23,7 @@ fn a_cap_over_floors_is_not_called_proven() {
 fn floors_cost_the_customer_no_more_than_they_must() {
     let mut dice = SplitMix(5);
     for _ in 0..300 {
-        let (limit, tenths) = (1 + dice.roll(3), 1 + dice.roll(4) as i64);
+        let (limit, tenths) = ([1, 2, 3, 1_000][dice.roll(4)], 1 + dice.roll(4) as i64);
         let limited =
             format!("half: percent_off = 50; everything = true; limit = {{ basket = {limit} }}");
         let plain = format!("plain: percent_off = {tenths}0; items = ['a']");
