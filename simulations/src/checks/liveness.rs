@@ -57,6 +57,12 @@ fn harm_of(store: &Store, strike: &Strike) -> Harm {
     part.map_or(Harm::Named, |part| harm(part.what))
 }
 
+/// Whether two lanes hear each other in spite of these faults.
+fn hearing<'s>(strikes: impl Iterator<Item = &'s Strike>) -> impl Fn(usize, usize) -> bool {
+    let cuts = BTreeSet::from_iter(strikes.flat_map(|strike| strike.links.iter().copied()));
+    move |one, other| !cuts.contains(&(one, other)) && !cuts.contains(&(other, one))
+}
+
 /// The lanes, by number, that have worked for at least `long` and could all that time commit with others that did.
 pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
     let mut strikes = store.timeline.strikes_within(long + MENDS_IN);
@@ -80,13 +86,10 @@ pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
             lanes.insert(slot.number(), process.lane.view().borrow().status.clone());
         }
     }
-    let cuts = BTreeSet::from_iter(
-        strikes
-            .iter()
-            .flat_map(|strike| strike.links.iter().copied()),
+    let (hear, hear_now) = (
+        hearing(strikes.iter()),
+        hearing(strikes.iter().filter(|strike| strike.to_ms.is_none())),
     );
-    let hear =
-        |one: usize, other: usize| !cuts.contains(&(one, other)) && !cuts.contains(&(other, one));
     let number = |name: &str| name.trim_start_matches("lane-").parse().unwrap_or(0);
     // A leader may stay one although some cannot reach it. Those are cut off, whomever else they hear.
     let leader = store.leader().map(|(slot, _)| slot.number());
@@ -107,12 +110,16 @@ pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
         let is_group = heard
             .iter()
             .all(|one| heard.iter().all(|other| hear(*one, *other)));
-        let is_led_apart = leader.is_some_and(|leader| {
-            !hear(**lane, leader) && heard.iter().any(|voter| hear(*voter, leader))
-        });
+        let is_led_apart = |hear: &dyn Fn(usize, usize) -> bool| {
+            leader.is_some_and(|leader| {
+                !hear(**lane, leader) && heard.iter().any(|voter| hear(*voter, leader))
+            })
+        };
         is_group
             && 2 * heard.len() > voters.len()
-            && !is_led_apart
+            && !is_led_apart(&hear)
+            // A lane can be elected before its links count as mended.
+            && !is_led_apart(&hear_now)
             && !matches!(status.mode, Mode::Stop { .. })
     });
     groups
