@@ -17,7 +17,7 @@ pub(crate) enum Variant {
     Item(usize),
     /// Rewarded units cost at most this, and the others at least this.
     Price(i64),
-    /// The units off which it takes exactly this.
+    /// Units that get exactly this much off.
     Off(i64),
 }
 
@@ -69,8 +69,8 @@ impl Entrant<'_> {
         self.variant == Variant::Whole && self.open(state, select).any(differs)
     }
 
-    /// One variant for each amount that it takes off a unit, where it would be misjudged. Variants cannot share steps or a
-    /// cap.
+    /// Splits a misjudged discount into one variant for each amount that a unit gets off. One with steps or a cap stays
+    /// whole, because variants cannot share those.
     pub(super) fn by_amount(self, state: &State<'_>) -> Vec<Self> {
         let can_split = !self.glance.stepped && !self.glance.capped;
         match &self.act.what {

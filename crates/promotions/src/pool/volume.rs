@@ -271,8 +271,8 @@ impl Pool<'_> {
             .position(|volume| self.missing(asked, (plan, &loose), volume) > 0)
     }
 
-    /// The discount with too few units without which the plan loses most, because deciding it cuts off most of the
-    /// search. One that has them claimed already comes before all others.
+    /// Of the discounts with too few units, the one that is worth most to the plan: deciding it first shortens the search
+    /// most. One that is still short after claiming its units comes before all others.
     fn costliest_short(
         &self,
         asked: &Asked<'_>,
@@ -544,7 +544,7 @@ impl<'v> Repair<'_, 'v> {
         if volumes[short].claim != Claim::None {
             return;
         }
-        // The plan at the root was mended already.
+        // A plan that is worth the bound is usually the first one, which `enforce` has mended already.
         if value < self.bound {
             let mended = self.pool.first_answer(asked, plan.clone(), volumes.clone());
             if mended.value > self.best.value {
