@@ -15,8 +15,8 @@ use ledger::{LaneId, Seq, StoreId};
 use providers::{SharedDisk, WorkerEnd};
 use rusqlite::Connection;
 use storage::{
-    Database, DatabaseKind, Durability, Limits, SetAside, nothing_to_verify, open_database,
-    transact,
+    Attached, Database, DatabaseKind, Durability, Limits, SetAside, nothing_to_verify,
+    open_database, transact,
 };
 use tokio::sync::{mpsc, oneshot};
 use wire::{
@@ -177,7 +177,7 @@ type Job = Box<dyn FnOnce(&Books) + Send>;
 /// The database as its worker has it.
 struct Books {
     database: Database,
-    connection: Connection,
+    connection: Attached,
 }
 
 /// The books of head office in one SQLite file.

@@ -6,6 +6,7 @@
 //!
 //! Opening is fast: nothing here reads a whole file unless damage was seen before.
 
+use std::ops::Deref;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -77,6 +78,30 @@ pub struct Database {
     kind: &'static DatabaseKind,
     location: Arc<SqliteLocation>,
     damage: DamageMet,
+    /// Held while one of its connections closes.
+    closing: Arc<Mutex<()>>,
+}
+
+/// A connection to a [`Database`]. They close one at a time: the last one copies the write-ahead log
+/// into the file, and of two that closed at once, each would leave that to the other.
+pub struct Attached {
+    connection: Option<Connection>,
+    closing: Arc<Mutex<()>>,
+}
+
+impl Deref for Attached {
+    type Target = Connection;
+
+    fn deref(&self) -> &Connection {
+        self.connection.as_ref().expect("open until it is dropped")
+    }
+}
+
+impl Drop for Attached {
+    fn drop(&mut self) {
+        let _turn = lock(&self.closing);
+        self.connection = None;
+    }
 }
 
 /// The first damage that was met in a database since it was opened, for the person at the lane. Does
@@ -135,14 +160,16 @@ pub fn open(
     disk: &SharedDisk,
     kind: &'static DatabaseKind,
     limits: Limits,
-) -> Result<(Database, Connection, Option<SetAside>), StorageError> {
+) -> Result<(Database, Attached, Option<SetAside>), StorageError> {
     let database = Database {
         disk: disk.clone(),
         kind,
         location: Arc::new(disk.sqlite(kind.file)),
         damage: DamageMet::default(),
+        closing: Arc::default(),
     };
     let (connection, set_aside) = database.open_or_begin()?;
+    let connection = database.attach(connection);
     database.prepare_writer(&connection, limits)?;
     if kind.durability == Durability::EachCommit {
         database.begin_log_anew(&connection)?;
@@ -156,6 +183,13 @@ pub fn open(
 impl Database {
     pub fn file(&self) -> &'static str {
         self.kind.file
+    }
+
+    fn attach(&self, connection: Connection) -> Attached {
+        Attached {
+            connection: Some(connection),
+            closing: self.closing.clone(),
+        }
     }
 
     fn open_or_begin(&self) -> Result<(Connection, Option<SetAside>), StorageError> {
@@ -328,10 +362,11 @@ impl Database {
     }
 
     /// Another connection, for reading or for checkpoints.
-    pub fn connect(&self) -> Result<Connection, StorageError> {
+    pub fn connect(&self) -> Result<Attached, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let connection =
             connect(&self.location, flags).map_err(|error| self.error("open", &error))?;
+        let connection = self.attach(connection);
         // Checkpoints are the writer's or the checkpointer's business alone.
         connection
             .pragma_update(None, "wal_autocheckpoint", 0)
@@ -340,7 +375,7 @@ impl Database {
     }
 
     /// Another connection, which cannot write.
-    pub fn connect_reader(&self) -> Result<Connection, StorageError> {
+    pub fn connect_reader(&self) -> Result<Attached, StorageError> {
         let connection = self.connect()?;
         connection
             .pragma_update(None, "query_only", true)

@@ -19,7 +19,7 @@ use rusqlite::{Connection, OptionalExtension, params};
 use sale::{LaneId, StoreId};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::database::{self, Checkpointer, Database, DatabaseKind, Durability, Limits};
+use crate::database::{self, Attached, Checkpointer, Database, DatabaseKind, Durability, Limits};
 use crate::{SetAside, StorageError};
 
 /// Batches of copies that may wait for the worker; more wait at the caller.
@@ -55,7 +55,7 @@ struct Shared {
     heads: Mutex<BTreeMap<LaneId, Head>>,
     /// Lanes of which what is held may be another branch than the store has.
     doubted: Mutex<BTreeSet<LaneId>>,
-    reader: Mutex<Connection>,
+    reader: Mutex<Attached>,
     /// Counts durable commits.
     commits: watch::Sender<u64>,
 }
@@ -319,7 +319,7 @@ fn is_gapless(entries: &[Entry], from: Seq) -> bool {
 /// The one side that writes.
 struct Writer {
     store: StoreId,
-    connection: Connection,
+    connection: Attached,
     heads: BTreeMap<LaneId, Head>,
     checkpointer: Checkpointer,
     shared: Arc<Shared>,

@@ -21,7 +21,7 @@ mod state;
 mod sums;
 
 pub use database::{
-    DamageMet, Database, DatabaseKind, Durability, Limits, nothing_to_verify,
+    Attached, DamageMet, Database, DatabaseKind, Durability, Limits, nothing_to_verify,
     open as open_database, transact,
 };
 pub use error::{SetAside, StorageError};

@@ -15,7 +15,9 @@ use providers::SharedDisk;
 use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::mpsc;
 
-use crate::database::{self, Checkpointer, DamageMet, Database, DatabaseKind, Durability, Limits};
+use crate::database::{
+    self, Attached, Checkpointer, DamageMet, Database, DatabaseKind, Durability, Limits,
+};
 use crate::journal::lock;
 use crate::sums::{self, sum_of};
 use crate::{Room, SetAside, StorageError};
@@ -77,7 +79,7 @@ pub struct RaftLogDb {
 
 struct Shared {
     database: Database,
-    reader: Mutex<Connection>,
+    reader: Mutex<Attached>,
 }
 
 impl RaftLogDb {
@@ -264,7 +266,7 @@ fn has_purged_entries(connection: &Connection) -> rusqlite::Result<bool> {
 /// The worker's side: the only one that writes.
 struct Writer {
     database: Database,
-    connection: Connection,
+    connection: Attached,
     checkpointer: Checkpointer,
     /// Whether purged entries still take space.
     purging: bool,

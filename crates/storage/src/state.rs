@@ -15,7 +15,7 @@ use ledger::{Row, Table, TableError, Tables};
 use providers::SharedDisk;
 use rusqlite::{Connection, params};
 
-use crate::database::{self, Database, DatabaseKind, Durability, Limits, run_cached};
+use crate::database::{self, Attached, Database, DatabaseKind, Durability, Limits, run_cached};
 use crate::gaps::Gaps;
 use crate::journal::lock;
 use crate::sums::{self, sum_of};
@@ -76,7 +76,7 @@ impl StateDb {
 /// The only one that writes the state.
 pub struct StateWriter {
     database: Database,
-    connection: Connection,
+    connection: Attached,
 }
 
 impl StateWriter {
@@ -532,7 +532,7 @@ pub struct StateReader(Arc<Pool>);
 
 struct Pool {
     database: Database,
-    idle: Mutex<Vec<Connection>>,
+    idle: Mutex<Vec<Attached>>,
 }
 
 impl StateReader {

@@ -2,12 +2,15 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::executor::block_on;
 use ledger::{Table, TableError, Tables};
 use rusqlite::{Connection, params};
 
 use super::{Folder, LANE, STORE, Writer, overwrite, truncate};
+use crate::database::{self, Limits};
+use crate::raft_log::RAFT_LOG;
 use crate::{
     Journal, OfflineJournal, RaftLogDb, RaftWrite, Room, SetAside, Snapshots, StateDb,
     StorageError, check_databases,
@@ -86,6 +89,31 @@ fn check_set_aside(file: &str, set_aside: &SetAside, folder: &Folder, damaged: O
 }
 
 const FILES: [&str; 3] = ["journal.db", "store.db", "raft.db"];
+
+/// Otherwise a copy of the file alone would lack the newest commits.
+#[test]
+fn connections_that_close_at_once_leave_everything_in_the_file() {
+    let folder = Folder::new();
+    for _ in 0..100 {
+        let (database, writer, _) =
+            database::open(&folder.disk(), &RAFT_LOG, Limits::default()).unwrap();
+        let reader = database.connect_reader().unwrap();
+        let ready = AtomicUsize::new(0);
+        std::thread::scope(|scope| {
+            for connection in [writer, reader] {
+                connection.execute_batch("SELECT * FROM log").unwrap();
+                scope.spawn(|| {
+                    ready.fetch_add(1, Ordering::SeqCst);
+                    while ready.load(Ordering::SeqCst) < 2 {
+                        std::hint::spin_loop();
+                    }
+                    drop(connection);
+                });
+            }
+        });
+        assert!(!folder.file("raft.db-wal").exists());
+    }
+}
 
 #[test]
 fn damage_seen_at_the_start_sets_the_file_aside() {
