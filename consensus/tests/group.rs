@@ -24,6 +24,15 @@ fn brisk(config: &mut ConsensusConfig) {
     config.timing.propose_limit = Duration::from_secs(2);
 }
 
+/// For tests in which the first leader must stay, however slow the disk is.
+fn steady(config: &mut ConsensusConfig) {
+    brisk(config);
+    config.timing.election_min = Duration::from_secs(4);
+    config.timing.election_max = Duration::from_secs(5);
+    config.timing.dead_after = DEADLINE;
+    config.timing.propose_limit = DEADLINE;
+}
+
 /// With thresholds that a few entries reach.
 fn brisk_and_forgetful(config: &mut ConsensusConfig) {
     brisk(config);
@@ -79,6 +88,24 @@ async fn commit(nodes: &[Node], proposal: &str) -> u64 {
     }
 }
 
+/// Adds a lane, wherever the leader is.
+async fn add(nodes: &[Node], id: NodeId) {
+    let added = async {
+        while leader(nodes)
+            .await
+            .consensus
+            .add_lane(id, member(id))
+            .await
+            .is_err()
+        {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(DEADLINE, added)
+        .await
+        .expect("never added");
+}
+
 async fn until_applied(node: &Node, index: u64) {
     let mut applied = node.consensus.applied();
     let waited = tokio::time::timeout(DEADLINE, applied.wait_for(|applied| *applied >= index));
@@ -94,8 +121,8 @@ async fn group(store: &Store, count: u64) -> Vec<Node> {
     nodes[0].consensus.create(member(1)).await.unwrap();
     until(&nodes[0].consensus, "the first leads", |s| s.is_leader).await;
     for id in 2..=count {
-        nodes[0].consensus.add_lane(id, member(id)).await.unwrap();
-        nodes[0].consensus.add_lane(id, member(id)).await.unwrap();
+        add(&nodes, id).await;
+        add(&nodes, id).await;
     }
     let voters = match count {
         0..=2 => 1,
@@ -122,7 +149,7 @@ fn take(nodes: &mut Vec<Node>, id: NodeId) -> Node {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_lanes_agree_and_a_follower_names_its_leader() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), brisk), 3).await;
+    let nodes = group(&Store::new(folder.path(), steady), 3).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
         until_applied(node, index).await;
@@ -141,7 +168,7 @@ async fn three_lanes_agree_and_a_follower_names_its_leader() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn many_proposals_at_once_are_each_answered_once() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), brisk), 3).await;
+    let nodes = group(&Store::new(folder.path(), steady), 3).await;
     let leader = leader(&nodes).await;
     let proposals = (0..500).map(|i| leader.consensus.propose(format!("{i}={i}").into_bytes()));
     let answers = futures::future::join_all(proposals).await;
@@ -243,7 +270,7 @@ async fn a_lane_that_was_away_for_long_and_a_new_one_catch_up_by_snapshot() {
     until(&leader.consensus, "the log is cut", |s| s.purged > 100).await;
     let back = store.start(away).await.unwrap();
     let new = store.start(4).await.unwrap();
-    leader.consensus.add_lane(4, member(4)).await.unwrap();
+    add(&nodes, 4).await;
     for node in [&back, &new] {
         until_applied(node, index).await;
         let proposals = node.proposals.load(Ordering::Relaxed);
@@ -389,7 +416,7 @@ async fn growing(folder: &std::path::Path) -> (Store, Vec<Node>) {
     nodes[0].consensus.create(member(1)).await.unwrap();
     until(&nodes[0].consensus, "the first leads", |s| s.is_leader).await;
     for id in 2..=3 {
-        nodes[0].consensus.add_lane(id, member(id)).await.unwrap();
+        add(&nodes, id).await;
     }
     (store, nodes)
 }
@@ -478,7 +505,7 @@ async fn a_replacement_that_its_leader_did_not_finish_is_finished_by_the_next() 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_is_handed_over_before_a_lane_closes() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = group(&Store::new(folder.path(), brisk), 3).await;
+    let mut nodes = group(&Store::new(folder.path(), steady), 3).await;
     let closing = take(&mut nodes, 1);
     until(&closing.consensus, "it leads", |status| status.is_leader).await;
     assert!(closing.consensus.hand_over_leadership().await);

@@ -95,7 +95,7 @@ fn a_half_paid_sale_goes_on_at_another_lane_and_no_card_is_charged_twice() {
 
 #[test]
 fn a_card_payment_that_two_lanes_made_a_receipt_of_counts_once() {
-    const SLOW: &[Behaviour] = &[Behaviour::Delay(Duration::from_secs(3))];
+    const SLOW: &[Behaviour] = &[Behaviour::Delay(Duration::from_secs(8))];
     runtime().block_on(async {
         let Some(mut store) = Store::with_kettles().await else {
             return;

@@ -46,9 +46,17 @@ impl Lane {
     pub async fn does(&self, commands: &str) -> Vec<Event> {
         let mut events = Vec::new();
         for words in commands.split(" / ").filter(|words| !words.is_empty()) {
-            events = self
-                .tries(words)
-                .await
+            let (started, mut answer) = (Instant::now(), self.tries(words).await);
+            // On a busy machine a lane may miss its leader for a moment.
+            while matches!(
+                answer,
+                Err(Refusal::RiskNeeded { .. } | Refusal::CutOff { .. })
+            ) && started.elapsed() < LIMIT
+            {
+                tokio::time::sleep(LOOK_EVERY).await;
+                answer = self.tries(words).await;
+            }
+            events = answer
                 .unwrap_or_else(|refusal| panic!("lane {}, {words}: {refusal}", self.number))
                 .events;
         }

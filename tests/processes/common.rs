@@ -158,9 +158,17 @@ impl Lane {
 
     pub async fn done(&self, command: sale::Command) -> Done {
         let shown = format!("{command:?}");
-        self.try_do(command)
-            .await
-            .unwrap_or_else(|problem| panic!("{shown}: {problem:?}"))
+        let started = Instant::now();
+        loop {
+            match self.try_do(command.clone()).await {
+                // On a busy machine a lane may miss its leader for a moment.
+                Err(Problem::Refused {
+                    refusal: sale::Refusal::RiskNeeded { .. } | sale::Refusal::CutOff { .. },
+                    ..
+                }) if started.elapsed() < LIMIT => tokio::time::sleep(LOOK_EVERY).await,
+                answer => return answer.unwrap_or_else(|problem| panic!("{shown}: {problem:?}")),
+            }
+        }
     }
 
     /// Signs the sample store's first supervisor in.

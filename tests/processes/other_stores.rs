@@ -9,6 +9,9 @@ use serde_json::Value;
 use crate::common::{LIMIT, Lane, Store, plain_items, runtime, scan, text};
 use crate::publications::office;
 
+/// Time enough for head office to answer, also on a busy machine.
+const ANSWERED_WITHIN: Duration = Duration::from_secs(4);
+
 fn back(receipt: &str, pieces: i64) -> Command {
     Command::Return {
         receipt: receipt.to_owned(),
@@ -128,7 +131,7 @@ fn two_stores_that_take_the_same_goods_back_at_once_do_not_both_pay() {
         branch.lanes[0].done(back(&one.code(), 1)).await;
         sells.done(back(&one.id, 1)).await;
         // What head office says later than a command waits for is there by the time the money is given back.
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        tokio::time::sleep(ANSWERED_WITHIN).await;
         assert!(is_returned(&refused(sells, CASH).await));
 
         // The goods are kept for the sale, also where its lane crashes before it pays.
@@ -220,7 +223,7 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         );
         // Head office may answer after the scan, and before the payment.
         let scanned = does(branch, "scan kettle x 3 / coupon LANTERN:7").await;
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        tokio::time::sleep(ANSWERED_WITHIN).await;
         let refusal = match scanned {
             Ok(_) => does(branch, "cash").await.unwrap_err(),
             Err(refusal) => refusal,

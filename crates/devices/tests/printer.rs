@@ -13,6 +13,14 @@ const LIMITS: PrinterLimits = PrinterLimits {
     finish: Duration::from_secs(2),
 };
 
+/// For a printer that answers, however busy this machine is.
+const PATIENT: PrinterLimits = PrinterLimits {
+    connect: Duration::from_secs(30),
+    answer: Duration::from_secs(30),
+    stall: Duration::from_secs(30),
+    finish: Duration::from_secs(30),
+};
+
 fn document(rows: &[&str]) -> Document {
     let blocks = rows.iter().map(
         |text| serde_json::json!({ "row": { "align": "left", "emphasis": "plain", "text": text } }),
@@ -24,7 +32,7 @@ fn document(rows: &[&str]) -> Document {
 
 fn printer_at(simulator: &PrinterSimulator) -> Printer {
     let at: PrinterAt = simulator.address().to_string().parse().unwrap();
-    Printer::new(at, LIMITS)
+    Printer::new(at, PATIENT)
 }
 
 /// One that runs out, and the words that it is told by.
@@ -123,7 +131,7 @@ fn a_line_that_is_lost_in_the_middle_of_a_paper_is_told() {
 #[test]
 fn a_printer_that_answers_nothing_is_believed() {
     let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = printer_at(&simulator);
+    let mut printer = Printer::new(simulator.address().to_string().parse().unwrap(), LIMITS);
     simulator.set_silent(true);
     printer.print(1, &document(&["one"])).unwrap();
     printer.open_drawer().unwrap();

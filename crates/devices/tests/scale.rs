@@ -16,7 +16,9 @@ fn what_is_on_a_scale_is_weighed() {
     let scale = ScaleSimulator::start(0).unwrap();
     let check = |on_it: &str, expected: &str| {
         scale.put(on_it.parse::<OnIt>().unwrap());
-        let said = match weigh(&at(scale.address()), LIMIT) {
+        // Only what moves is waited for to the end.
+        let limit = Duration::from_secs(if on_it == "moving" { 3 } else { 60 });
+        let said = match weigh(&at(scale.address()), limit) {
             Ok(weight) => weight.to_string(),
             Err(trouble) => trouble.to_string(),
         };

@@ -175,6 +175,8 @@ mod tests {
         open("lane", FolderCheck::AsMade).unwrap();
         std::fs::rename(path("lane"), path("renamed")).unwrap();
         open("renamed", FolderCheck::AsMade).unwrap();
+        // The system stamps files with a clock that ticks every few milliseconds.
+        std::thread::sleep(std::time::Duration::from_millis(30));
         std::fs::create_dir(path("copy")).unwrap();
         for file in [KEY_FILE, PLACE_FILE] {
             std::fs::copy(path("renamed").join(file), path("copy").join(file)).unwrap();

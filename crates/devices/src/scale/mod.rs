@@ -58,9 +58,15 @@ enum Said {
 pub fn weigh(at: &ScaleAt, limit: Duration) -> Result<Quantity, ScaleTrouble> {
     let end = Instant::now() + limit;
     let mut wire = open(at, limit)?;
+    let mut has_moved = false;
     loop {
-        write_all(&mut wire, &[WEIGHT], end)?;
-        match understood(&answer(&mut wire, end)?, at.in_pounds) {
+        let answer = write_all(&mut wire, &[WEIGHT], end).and_then(|()| answer(&mut wire, end));
+        if has_moved && matches!(answer, Err(ScaleTrouble::Silent)) {
+            // It was answering, and the time is up.
+            return Err(ScaleTrouble::Moving);
+        }
+        has_moved = true;
+        match understood(&answer?, at.in_pounds) {
             Said::Weight(weight) => return Ok(weight),
             Said::Trouble(trouble) => return Err(trouble),
             Said::Moving if Instant::now() + REST >= end => return Err(ScaleTrouble::Moving),
