@@ -63,6 +63,19 @@ fn hearing<'s>(strikes: impl Iterator<Item = &'s Strike>) -> impl Fn(usize, usiz
     move |one, other| !cuts.contains(&(one, other)) && !cuts.contains(&(other, one))
 }
 
+/// Whether a lane cannot reach a leader whom some of the voters that it hears can. It is cut off then, whomever else it hears.
+fn is_led_apart(strikes: &[Strike], (lane, heard): (usize, &[usize]), leader: usize) -> bool {
+    // A lane can be elected before its links count as mended, so the links of this moment count as well.
+    [false, true].into_iter().any(|only_now| {
+        let hear = hearing(
+            strikes
+                .iter()
+                .filter(|strike| !only_now || strike.to_ms.is_none()),
+        );
+        !hear(lane, leader) && heard.iter().any(|voter| hear(*voter, leader))
+    })
+}
+
 /// The lanes, by number, that have worked for at least `long` and could all that time commit with others that did.
 pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
     let mut strikes = store.timeline.strikes_within(long + MENDS_IN);
@@ -86,12 +99,8 @@ pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
             lanes.insert(slot.number(), process.lane.view().borrow().status.clone());
         }
     }
-    let (hear, hear_now) = (
-        hearing(strikes.iter()),
-        hearing(strikes.iter().filter(|strike| strike.to_ms.is_none())),
-    );
+    let hear = hearing(strikes.iter());
     let number = |name: &str| name.trim_start_matches("lane-").parse().unwrap_or(0);
-    // A leader may stay one although some cannot reach it. Those are cut off, whomever else they hear.
     let leader = store.leader().map(|(slot, _)| slot.number());
     let groups = lanes.iter().filter(|(lane, status)| {
         let voters = Vec::from_iter(
@@ -110,16 +119,9 @@ pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
         let is_group = heard
             .iter()
             .all(|one| heard.iter().all(|other| hear(*one, *other)));
-        let is_led_apart = |hear: &dyn Fn(usize, usize) -> bool| {
-            leader.is_some_and(|leader| {
-                !hear(**lane, leader) && heard.iter().any(|voter| hear(*voter, leader))
-            })
-        };
         is_group
             && 2 * heard.len() > voters.len()
-            && !is_led_apart(&hear)
-            // A lane can be elected before its links count as mended.
-            && !is_led_apart(&hear_now)
+            && !leader.is_some_and(|leader| is_led_apart(&strikes, (**lane, &heard), leader))
             && !matches!(status.mode, Mode::Stop { .. })
     });
     groups
@@ -191,5 +193,28 @@ impl Stalls {
                 false => self.backlog = Some(stands),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lane_that_cannot_reach_a_newly_elected_leader_is_cut_off() {
+        let cut = |links: &[(usize, usize)], to_ms| Strike {
+            links: links.to_vec(),
+            to_ms,
+            ..Strike::default()
+        };
+        let (was_alone, is_alone) = (
+            cut(&[(3, 1), (3, 2)], Some(5)),
+            cut(&[(3, 1), (3, 2)], None),
+        );
+        let is_apart = |strikes: &[Strike]| is_led_apart(strikes, (1, &[1, 2]), 3);
+        assert!(is_apart(&[was_alone.clone(), cut(&[(3, 1)], None)]));
+        // Lanes 1 and 2 must go on, with that leader or with another.
+        assert!(!is_apart(&[was_alone]));
+        assert!(!is_apart(&[is_alone]));
     }
 }
