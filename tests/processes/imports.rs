@@ -244,6 +244,40 @@ const SIBLINGS: &[(&str, &str, &str)] = &[
     ("SKU,Name,Default price,Price [Corner]\nL,Jam,30,", "L", "33.00"),
     ("System ID,UPC,Custom SKU,Item,Price,Tax\n210000041889,,R,Cap,10,Yes", "2100000418893", "11.00"),
     ("item_id,description,price,TaxRate\nX,Pen,1,19", "X", ""),
+    // Barcodes as people and spreadsheets write them.
+    ("item_id,description,price,gtin\nB1,Book,4,0-306-40615-2", "9780306406157", "4.00"),
+    ("item_id,description,price,gtin\nB2,Book,5,080442957X", "9780804429573", "5.00"),
+    ("item_id,description,price,gtin\nB3,Book,6,978-3-16-148410-0", "9783161484100", "6.00"),
+    ("item_id,description,price,gtin\nB4,Book,7,0198534531", "9780198534532", "7.00"),
+    ("item_id,description,price,gtin\nC1,Cup,8,4006381333948 4006381333955", "4006381333955", "8.00"),
+    ("item_id,description,price,gtin\nC2,Cup,9,4006381000048.0", "4006381000048", "9.00"),
+    ("item_id,description,price,gtin\nC3,Cup,2,400638100003", "4006381000031", "2.00"),
+    ("item_id,description,price,gtin\nC4,Cup,3,N/A\nC5,Cup,4,N/A", "C5", "4.00"),
+    // A barcode that has moved stays where it is.
+    ("item_id,description,price,gtin\nC6,New cup,5,4006381000048", "4006381000048", "5.00"),
+    ("item_id,price\nC2,9.10", "4006381000048", "5.00"),
+    // Units: a label with a weight means goods by weight, here the pound.
+    ("SKU,Name,Barcode,Price,Tax\nG1,Gouda,2300077000001,10,none", "2300077004542", "10.01"),
+    ("SKU,Name,Barcode,Price,Tax,Unit\nG2,Brie,2300078000000,10,none,each", "2300078004541", ""),
+    ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,0.025,none,g", "2300079002003", "5.00"),
+    ("SKU,Name,Price,Tax,Unit,Stock\nG4,Water,\"2,-\",none,Flasche,n/a", "G4", "2.00"),
+    // Taxes.
+    ("tax_id,name,rate\nliquor,Liquor Tax,5", "A", "3.00"),
+    ("SKU,Name,Price,Tax - Sales Tax (10%),Tax - Liquor Tax\nT1,Gin,10,Y,Y", "T1", "11.50"),
+    ("SKU,Name,Price,Tax - Sales Tax (10%),Tax - Sugar Tax\nT2,Pop,10,Y,Y", "T2", ""),
+    ("SKU,Name,Price,Tax,PST\nT3,Hat,10,5%,7%", "T3", ""),
+    ("default_code,name,list_price,taxes_id/name\nT4,Rum,10,Tax 10%\n,,,Eco 2%", "T4", "11.20"),
+    ("SKU,Name,Price,Tax\nT5,Map,10,10% incl.", "T5", "10.00"),
+    ("SKU,Name,Price,Tax\nT6,Egg,10,0.00", "T6", "10.00"),
+    ("ID,Type,SKU,Name,Tax class,Regular price,Parent\n2,variation,T7,Cap,parent,10,cap\n1,variable,cap,Cap,liquor,,", "T7", "10.50"),
+    // Rows.
+    ("Handle,Title,Variant SKU,Variant Price\nbowl-1,Bowl,,10\nbowl-2,Bowl,,20", "bowl-2", "22.00"),
+    ("Handle,Title,Variant SKU,Variant Price,Status\nold,Old,O1,10,archived\nold,,O2,10,", "O2", ""),
+    ("Token,Item Name,SKU,Price\nTOK,Scone,,10", "TOK", "11.00"),
+    ("Token,Item Name,SKU,Price\nTOK,Scone,SC,20", "TOK", "22.00"),
+    ("Token,Item Name,SKU,Price\nTOK,Big scone,SC,30", "SC", "33.00"),
+    ("Item,Description,Price\nA-100,Widget,10", "A-100", "11.00"),
+    ("SKU,Name,Price\nQ1,\"Pipe,1.00\nQ2,Bolt,2.00\nQ3,Nail 3\",3.00", "Q1", ""),
 ];
 
 #[test]
@@ -259,5 +293,35 @@ fn what_other_systems_write_is_never_misread() {
                 false => assert_eq!(sell(&lane, code).await.totals.total.to_string(), *total),
             }
         }
+    });
+}
+
+#[test]
+fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
+    runtime().block_on(async {
+        let here = tempfile::tempdir().expect("a folder");
+        let lane = new_store(&here.path().join("lane")).await;
+        let offers = |ids: &[&str]| {
+            let one =
+                |id| format!("[[promotion]]\nid = '{id}'\nname = 'Sale'\ntotal_percent_off = 5\n");
+            format!("schema = 1\n{}", String::from_iter(ids.iter().map(one)))
+        };
+        import(&lane, "autumn.toml", &offers(&["a", "b", "c"]), &[]);
+        let report = import(&lane, "winter.toml", &offers(&["c", "d"]), &["--dry-run"]);
+        let summary = &report["summary"];
+        assert_eq!(
+            (&summary["new"], &summary["unchanged"]),
+            (&json!(1), &json!(1))
+        );
+        assert_eq!(summary["losses"], json!({ "promotions": 2 }));
+        assert!(
+            summary["notes"].to_string().contains("lacks a, b."),
+            "{report}"
+        );
+
+        let ban = |goods| format!("[[not_sold]]\ngoods.departments = ['{goods}']");
+        import(&lane, "bans.toml", &ban("wine"), &[]);
+        let report = import(&lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
+        assert_eq!(report["summary"]["losses"], json!({ "not_sold": 1 }));
     });
 }

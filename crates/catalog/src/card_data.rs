@@ -50,7 +50,7 @@ pub fn code_holds_card_data(text: &str) -> bool {
 pub fn any_card_data(value: &impl Serialize) -> bool {
     // Nearly every value is cleared by this cheap look. An escape ends in digits, which would hide a number.
     let json = serde_json::to_string(value).unwrap_or_default();
-    let is_suspect = holds_digits(&json, DIGITS_MIN) || is_garbled(&json) || json.contains('\\');
+    let is_suspect = holds(&json, DIGITS_MIN) || is_garbled(&json) || json.contains('\\');
     is_suspect && serde_json::from_str(&json).is_ok_and(|value| walk(&value, DIGITS_MIN))
 }
 
@@ -71,8 +71,23 @@ fn holds(text: &str, digits_min: usize) -> bool {
     if text.len() < DIGITS_MIN {
         return false;
     }
-    let meant = || String::from_iter(text.chars().map(|key| azerty_digit(key).unwrap_or(key)));
-    holds_digits(text, digits_min) || (is_garbled(text) && holds_digits(&meant(), digits_min))
+    let holds_as = |digit: fn(char) -> Option<char>| {
+        let meant = text.chars().map(|key| digit(key).unwrap_or(key));
+        holds_digits(&String::from_iter(meant), digits_min)
+    };
+    holds_digits(text, digits_min)
+        || (is_garbled(text) && holds_as(azerty_digit))
+        || (!text.is_ascii()
+            && text.chars().any(|key| native_digit(key).is_some())
+            && holds_as(native_digit))
+}
+
+/// A digit as Arabic, Persian, Hindi, Bengali, Thai and East Asian keyboards type it.
+fn native_digit(key: char) -> Option<char> {
+    let zeros = ['٠', '۰', '०', '০', '๐', '０'];
+    zeros
+        .into_iter()
+        .find_map(|zero| char::from_digit(u32::from(key).checked_sub(zero.into())?, 10))
 }
 
 fn is_garbled(text: &str) -> bool {
@@ -129,23 +144,29 @@ fn starts_with_track(bytes: &[u8]) -> bool {
 
 /// A card number in one piece or in groups, whatever follows it.
 fn starts_with_number(text: &str, digits_min: usize) -> bool {
-    let mut digits = [0; DIGITS_MAX];
+    let mut digits = [0; DIGITS_MAX + 1];
     let (mut count, mut group) = (0, 0);
     for c in text.chars().chain(['?']) {
         if let Some(digit) = c.to_digit(10) {
-            if count == DIGITS_MAX {
+            if count == digits.len() {
                 return false;
             }
             digits[count] = digit;
             count += 1;
             group += 1;
+            if digits_min == DIGITS_MIN && ends_with_expiry(&digits[..count]) {
+                return true;
+            }
             continue;
         }
-        if count >= digits_min && is_card_number(&digits[..count]) {
+        if (digits_min..=DIGITS_MAX).contains(&count) && is_card_number(&digits[..count]) {
             return true;
         }
-        let separates =
-            c.is_whitespace() || c.is_control() || matches!(c, '-' | '.' | '/' | '_' | '–');
+        let separates = c.is_whitespace()
+            || c.is_control()
+            || matches!(c, '-' | '.' | '/' | '_' | '\u{200b}'..='\u{2015}')
+            // Between codes, these make a list.
+            || (digits_min == DIGITS_MIN && matches!(c, ',' | ':' | '*'));
         // Lists of sizes and dates have shorter groups, and a barcode is complete.
         if !separates || !matches!(group, 0 | 4..=8) {
             return false;
@@ -153,6 +174,12 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
         group = 0;
     }
     false
+}
+
+/// A number of 15 or 16 digits with its month and year typed right behind it.
+fn ends_with_expiry(digits: &[u32]) -> bool {
+    matches!(digits, [number @ .., m1, m2, 2..=4, _]
+        if matches!(number.len(), 15 | 16) && (1..=12).contains(&(m1 * 10 + m2)) && is_card_number(number))
 }
 
 fn is_card_number(digits: &[u32]) -> bool {
@@ -166,6 +193,10 @@ fn is_card_number(digits: &[u32]) -> bool {
         3000..=3059 | 3600..=3699 | 3800..=3999 => matches!(digits.len(), 14 | 16),
         // Mir, Mastercard, RuPay, Troy.
         2200..=2204 | 2221..=2720 | 5100..=5599 | 6061..=6085 | 9792 => digits.len() == 16,
+        // Elo, among many gift cards.
+        6362 | 6363 => digits.len() == 16 && matches!(digits[3..6], [2, 9, 7] | [3, 6, 8]),
+        // UnionPay, around the coupons of GS1.
+        8100..=8109 | 8113..=8171 => digits.len() >= 16,
         // JCB, Maestro, Discover, UnionPay.
         3528..=3589 | 5000..=5099 | 5600..=5899 | 6011 | 6200..=6304 | 6440..=6799 => {
             digits.len() >= 16
@@ -206,6 +237,15 @@ mod tests {
             ("\u{2}411111111111111#", 1),
             (";999911111111111#=30121010000?", 10),
             ("%B999911111111111#^KING/ADA^3012101?", 10),
+            ("4111, 1111, 1111, 111#", 1),
+            ("4111\u{2011}1111\u{2011}1111\u{2011}111#", 1),
+            ("４１１１ １１１１ １１１１ １１１#", 1),
+            ("٤١١١١١١١١١١١١١١#", 1),
+            ("411111111111111#1230", 1),
+            ("411111111111111#1230999", 1),
+            ("parcel 411111111111111#5599", 0),
+            ("817199992766000#", 1),
+            ("636297000045701#", 1),
             ("IMEI 35693803564380#", 0),
             ("+491711234567#", 0),
             ("gift card 603571000000000#", 0),

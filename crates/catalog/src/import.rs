@@ -18,6 +18,7 @@ mod rows;
 mod selling;
 mod taxes;
 mod text;
+mod units;
 mod words;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -34,8 +35,11 @@ use header::Header;
 pub use merge::{ImportSummary, Merger, merge_settings};
 pub use patch::RowPatch;
 use patch::Translator;
-use rows::Rows;
+use rows::{Row, Rows};
 use text::PlainText;
+
+/// The most variations that wait for their product.
+const POSTPONED_MAX: usize = 10_000;
 
 /// The field that a column means, by the column's name; empty to leave it out. Other columns are guessed.
 pub type ColumnMap = BTreeMap<String, String>;
@@ -185,6 +189,8 @@ struct Seen {
 /// The records of a CSV file, read as they are asked for. As an iterator it reads for an empty store.
 pub struct Import<R: Read> {
     rows: std::iter::Peekable<Rows<PlainText<R>>>,
+    /// Variations that stand before their product, and are read last.
+    postponed: VecDeque<Row>,
     header: Header,
     columns: Vec<ColumnUse>,
     translator: Translator,
@@ -216,7 +222,7 @@ impl<R: Read> Import<R> {
         let header = Header::read(&mut rows, kind, map);
         let translator = Translator {
             currency,
-            comma_is_decimal: rows.delimiter != b',',
+            delimiter: rows.delimiter,
             map_pin,
             products: BTreeMap::new(),
         };
@@ -246,6 +252,7 @@ impl<R: Read> Import<R> {
         Import {
             pending: header.problem.iter().cloned().map(Err).collect(),
             rows,
+            postponed: VecDeque::new(),
             header,
             columns,
             translator,
@@ -295,12 +302,54 @@ impl<R: Read> Import<R> {
         })
     }
 
+    /// The next row, with what other rows add to it.
+    fn next_whole_row(&mut self) -> Option<Result<Row, ImportProblem>> {
+        loop {
+            let mut row = match self.rows.next() {
+                Some(Ok(row)) => row,
+                Some(problem) => return Some(problem),
+                None => self.postponed.pop_front()?,
+            };
+            if self.translator.lacks_product(&self.header, &row) {
+                if self.rows.peek().is_some() && self.postponed.len() < POSTPONED_MAX {
+                    self.postponed.push_back(row);
+                    continue;
+                }
+                self.merger.note(
+                    row.line,
+                    "The file lacks the product of this variation: check its tax and department",
+                );
+            }
+            // Odoo gives each further tax of a product a row of its own.
+            let (fields, tax) = (&self.header.fields, self.header.place("tax"));
+            let is_only_tax = |more: &Row| {
+                let mut filled = (0..)
+                    .zip(fields)
+                    .zip(&more.cells)
+                    .filter(|((_, field), cell)| field.is_some() && !cell.is_empty());
+                filled
+                    .next()
+                    .is_some_and(|((place, _), _)| Some(place) == tax)
+                    && filled.next().is_none()
+            };
+            while let Some(tax) = tax.filter(|tax| *tax < row.cells.len())
+                && let Some(Ok(more)) = self
+                    .rows
+                    .next_if(|more| more.as_ref().is_ok_and(is_only_tax))
+            {
+                row.cells[tax].push(b';');
+                row.cells[tax].extend(&more.cells[tax]);
+            }
+            return Some(Ok(row));
+        }
+    }
+
     fn next_by(
         &mut self,
         make: impl Fn(&mut Merger, RowPatch) -> Result<Vec<Record>, Vec<ImportProblem>>,
     ) -> Option<Result<Record, ImportProblem>> {
         while self.pending.is_empty() && self.header.problem.is_none() {
-            let row = self.rows.next()?;
+            let row = self.next_whole_row()?;
             let line = row.as_ref().map_or(0, |row| row.line);
             let made = match row.and_then(|row| self.translator.patch(&self.header, &row)) {
                 Ok(Some(patch)) => make(&mut self.merger, patch),

@@ -54,6 +54,11 @@ impl Employee {
     /// The lengths a PIN may have, in digits.
     const PIN_DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
 
+    /// Whether this is a manager who still works here.
+    pub fn manages(&self) -> bool {
+        self.role == Role::Manager && !self.left
+    }
+
     /// Whether a PIN has a valid length and only digits.
     pub fn may_have_pin(pin: &str) -> bool {
         Employee::PIN_DIGITS.contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit())

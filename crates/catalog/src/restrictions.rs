@@ -3,22 +3,36 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::gs1::days_of_month;
-use crate::{Attributes, DepartmentId, ItemId};
+use crate::{Attributes, DepartmentId, Item, ItemId};
 
 /// The goods that match any of these.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct GoodsFilter {
+    /// By id, or by the name that the catalog gives them.
+    #[serde(deserialize_with = "by_name")]
     pub departments: BTreeSet<DepartmentId>,
     pub items: BTreeSet<ItemId>,
     /// Such as `{ snap = "yes" }`.
     pub attributes: BTreeMap<String, String>,
 }
 
+fn by_name<'de, D: Deserializer<'de>>(names: D) -> Result<BTreeSet<DepartmentId>, D::Error> {
+    let names = Vec::<String>::deserialize(names)?;
+    Ok(names
+        .iter()
+        .map(|name| DepartmentId::from_name(name))
+        .collect())
+}
+
 impl GoodsFilter {
+    pub fn has(&self, item: &Item) -> bool {
+        self.matches(&item.id, &item.department, &item.selling.attributes)
+    }
+
     pub fn matches(
         &self,
         item: &ItemId,

@@ -218,7 +218,7 @@ fn with_add_on(digits: &str, length: usize) -> Result<Option<ScannedItem>, CodeE
 }
 
 /// The GTIN of an ISBN-10 whose check character holds.
-fn isbn_10(joined: &str) -> Option<Gtin> {
+pub(crate) fn isbn_10(joined: &str) -> Option<Gtin> {
     let bytes = joined.as_bytes();
     let (digits, check) = match bytes {
         [digits @ .., check] if digits.len() == 9 => (digits, *check),

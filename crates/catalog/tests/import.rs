@@ -252,8 +252,8 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
         "line 3, price_per_kg '2': there are two prices: leave one out",
     );
     check(
-        "2,,,,B,x,1,,dozen,,",
-        "line 3, sold_by 'dozen': write each, kg, lb, m, l or h",
+        "2,,,,B,x,1,,bushel,,",
+        "line 3, sold_by 'bushel': write each, kg, lb, m, l or h",
     );
     check(
         "2,,,,B,x,,1,each,,",
@@ -613,6 +613,13 @@ fn files_are_read_as_spreadsheets_write_them() {
         .encode_utf16()
         .flat_map(u16::to_le_bytes);
     check(&Vec::from_iter(wide), "'牛奶' in other, 2.00");
+    check(b"tax_id,rate\nvat,19", "19% false");
+    let euros = Import::new(&b"tax_id,rate\nvat,19"[..], None, Currency::EUR, map_pin());
+    assert_eq!(Vec::from_iter(euros.map(shown)), ["tax vat 'Vat' 19% true"]);
+    check(
+        b"Type,SKU,Name,Regular price,Parent,Attribute 1 value(s)\nvariable,cap,Cap,,,\"S, M\"\nvariation,s,Cap,5,cap,S",
+        "item s 'Cap, S'",
+    );
     check(b"name,price,Local tax group\nPen,1,A", "may be a tax");
     row(
         "AB 12 #3/Ö,Tee,x,\"$1,299.00\"",

@@ -44,10 +44,9 @@ pub async fn leave(
         let employee = number.to_string();
         return Err(refused(lane, Refusal::UnknownEmployee { employee }));
     };
-    let manages = |known: &&Employee| known.role == Role::Manager && !known.left;
     if employees
         .iter()
-        .filter(manages)
+        .filter(|known| known.manages())
         .all(|known| known.id == *number)
     {
         return Err(refused(lane, Refusal::LastManager));

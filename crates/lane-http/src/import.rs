@@ -318,6 +318,8 @@ async fn import_promotions(
         report
             .warnings
             .extend(crate::unknown_names::in_promotions(lane, &text).await?);
+        report.summary =
+            lane.read(|tables| vet::promotions_replaced(&StoreView::new(tables), &text))?;
         let records = vec![Record::Promotions(text)];
         report.count(change(lane, source, None, records).await)?;
     }

@@ -55,6 +55,10 @@ impl StoreQueries for LaneQueries<'_> {
         StoreQueries::supply(&self.store, what)
     }
 
+    fn is_back(&self, piece: &Scarce) -> bool {
+        self.store.is_back(piece)
+    }
+
     fn is_chain_wide(&self, what: &Scarce) -> bool {
         self.sources.chain.has_head_office()
             && (matches!(what, Scarce::Coupon(_))

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, btree_map};
 
-use catalog::{BookVersion, Item, ItemCode, ItemId, PriceSince, Recall, Record, Settings};
+use catalog::{
+    BookVersion, Employee, Item, ItemCode, ItemId, PriceSince, Recall, Record, Settings,
+};
 use i18n::exception;
 use sale::{Event, LaneId, Receipt};
 
@@ -388,7 +390,7 @@ impl Rules<'_, '_> {
     }
 
     fn reference(&mut self, by: (&str, u64), records: &[Record]) -> Result<Outcome, TableError> {
-        if let Some(reason) = self.mixed_currencies(records)? {
+        if let Some(reason) = self.objection(records)? {
             return refused(reason);
         }
         let version = BookVersion(self.count(BOOK)?);
@@ -427,11 +429,33 @@ impl Rules<'_, '_> {
         }
     }
 
+    /// Why these records cannot take effect together.
+    pub(crate) fn objection(&self, records: &[Record]) -> Result<Option<String>, TableError> {
+        Ok(self
+            .mixed_currencies(records)?
+            .or(self.no_manager_left(records)?))
+    }
+
+    /// A store without a manager lets anybody make changes, so that the first one can be added.
+    fn no_manager_left(&self, records: &[Record]) -> Result<Option<String>, TableError> {
+        let changed = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
+            Record::Employee(one) => Some((&one.id, one.manages())),
+            _ => None,
+        }));
+        if changed.is_empty() || changed.values().any(|manages| *manages) {
+            return Ok(None);
+        }
+        let mut managers = StoreView::new(self.tables).employees()?;
+        managers.retain(Employee::manages);
+        let is_last =
+            !managers.is_empty() && managers.iter().all(|one| changed.contains_key(&one.id));
+        Ok(is_last.then(|| {
+            "The store would have no manager left. Make somebody else a manager first.".to_owned()
+        }))
+    }
+
     /// A store has one currency: amounts of two cannot be added up at a lane.
-    pub(crate) fn mixed_currencies(
-        &self,
-        records: &[Record],
-    ) -> Result<Option<String>, TableError> {
+    fn mixed_currencies(&self, records: &[Record]) -> Result<Option<String>, TableError> {
         let settings: Option<Settings> = row(self.tables, Table::Settings, SETTINGS)?;
         let mut currency = settings.unwrap_or_default().currency;
         // Promotions are amounts in the currency in which they were checked.
@@ -530,6 +554,11 @@ impl Rules<'_, '_> {
         match holder {
             Some(holder) if holder == *item => return Ok(()),
             Some(before) => {
+                // Otherwise its next change of price would take the code back.
+                if let Some(mut old) = row::<Item>(self.tables, Table::Item, before.0.as_bytes())? {
+                    old.codes.retain(|own| own != code);
+                    self.put(Table::Item, before.0.as_bytes(), &old)?;
+                }
                 let code = &key;
                 let moved = exception::CodeMoved { code, before, item }.note();
                 self.exception(ExceptionKind::CodeMoved, None, moved)?;

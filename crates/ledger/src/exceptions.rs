@@ -39,6 +39,7 @@ impl ExceptionKind {
             Self::CreditOverspent => headline::CREDIT_OVERSPENT,
             Self::CouponUsedTwice => headline::COUPON_USED_TWICE,
             Self::VoucherUsedTwice => headline::VOUCHER_USED_TWICE,
+            Self::AccountErased => headline::ACCOUNT_ERASED,
             Self::AccountOverLimit => headline::ACCOUNT_OVER_LIMIT,
             Self::LaneMissing => headline::LANE_MISSING,
             Self::LaneCopied => headline::LANE_COPIED,
@@ -166,7 +167,7 @@ impl Rules<'_, '_> {
                 "Exception {number} holds nothing back from head office, or that has been changed since. Nothing was settled."
             ));
         }
-        if let Some(reason) = self.mixed_currencies(&taken)? {
+        if let Some(reason) = self.objection(&taken)? {
             return refused(format!("{reason} Nothing was settled."));
         }
         self.release(number, &taken)?;

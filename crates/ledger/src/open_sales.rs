@@ -379,30 +379,47 @@ impl Rules<'_, '_> {
             return self.duplicate_voided(entry.lane, receipt);
         }
         let key = finished_key(receipt.cart);
-        let first = match row(self.tables, Table::Finished, &key)? {
-            Some(FinishedRecord::Receipt(first)) => first,
-            Some(FinishedRecord::Voided) => return self.finished_and_voided(entry, &receipt.id),
-            None => {
-                return self.put(
-                    Table::Finished,
-                    &key,
-                    &FinishedRecord::Receipt(receipt.id.clone()),
-                );
+        match row(self.tables, Table::Finished, &key)? {
+            Some(FinishedRecord::Receipt(_)) => {
+                match StoreView::new(self.tables).duplicated_by(receipt)? {
+                    Some((first, inherited)) => self.duplicate(entry, (first, receipt), inherited),
+                    None => Ok(()),
+                }
             }
+            Some(FinishedRecord::Voided) => self.finished_and_voided(entry, &receipt.id),
+            None => self.put(
+                Table::Finished,
+                &key,
+                &FinishedRecord::Receipt(receipt.id.clone()),
+            ),
+        }
+    }
+}
+
+impl StoreView<'_> {
+    /// If this is the second receipt of a sale that was taken over: the first one, and the tenders that went from one
+    /// of their lanes to the other.
+    pub(crate) fn duplicated_by(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<Option<(String, Vec<Tender>)>, TableError> {
+        let Some(FinishedRecord::Receipt(first)) =
+            row(self.tables, Table::Finished, &finished_key(receipt.cart))?
+        else {
+            return Ok(None);
         };
-        let store = StoreView::new(self.tables);
         // The two receipts have in common what was paid before the sale left the lane of one of them.
         let lanes = [&first, &receipt.id]
             .map(|id| id.split('-').next().and_then(|number| number.parse().ok()));
         for turn in 0.. {
-            match store.handover(&receipt.cart.handover(turn))? {
+            match self.handover(&receipt.cart.handover(turn))? {
                 Some(record) if !lanes.contains(&Some(record.from.number)) => {}
-                Some(record) => return self.duplicate(entry, (first, receipt), record.tenders),
+                Some(record) => return Ok(Some((first, record.tenders))),
                 // A slip that was resumed twice has been reported as such.
                 None if turn == 0 => break,
-                None => return self.duplicate(entry, (first, receipt), Vec::new()),
+                None => return Ok(Some((first, Vec::new()))),
             }
         }
-        Ok(())
+        Ok(None)
     }
 }

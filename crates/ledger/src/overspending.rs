@@ -5,13 +5,13 @@
 
 use i18n::{Note, exception};
 use money::Money;
-use sale::{LaneId, Receipt, Scarce};
+use sale::{Event, LaneId, Line, Receipt, ReceiptCode, Scarce};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
 use crate::escrow::scarce_key;
 use crate::store::{encode, row};
-use crate::{Entry, ExceptionKind, Seq, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, Fact, Seq, StoreView, Table, TableError};
 
 const SUSPICIONS: &[u8] = b"suspicions";
 
@@ -38,6 +38,11 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Piece, &scarce_key(what))?.unwrap_or_default())
     }
 
+    pub(crate) fn has_come_back(&self, piece: &Scarce) -> Result<bool, TableError> {
+        let known: Option<PieceRecord> = row(self.tables, Table::Piece, &scarce_key(piece))?;
+        Ok(known.is_some_and(|piece| piece.sold <= 0))
+    }
+
     fn has_applied(&self, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
         for (lane, next_seq) in seen {
             if self
@@ -61,6 +66,15 @@ impl Rules<'_, '_> {
         message: Note,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
+        // It spends again what the first receipt of its sale spent, and its void gives that back.
+        if let Ok(Fact::Register {
+            event: Event::Completed { receipt, .. },
+            ..
+        }) = entry.body().map(|body| body.fact)
+            && store.duplicated_by(&receipt)?.is_some()
+        {
+            return Ok(());
+        }
         let mut seen = store.open_record(entry.lane)?.unwrap_or_default().seen;
         if seen.is_empty() && store.escrow(&what)?.has_shrunk {
             return Ok(());
@@ -153,14 +167,15 @@ impl Rules<'_, '_> {
         entry: &Entry,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
-        let mut pieces = Vec::from_iter(
-            receipt
-                .lines
-                .iter()
-                .filter_map(|line| Some((line.detail.returned.is_none(), line.piece()?))),
-        );
+        let mut pieces = Vec::from_iter(receipt.lines.iter().filter_map(|line| {
+            Some((
+                line.detail.returned.is_none(),
+                line.piece()?,
+                least_sold(line),
+            ))
+        }));
         pieces.sort();
-        for (is_sold, what) in pieces {
+        for (is_sold, what, least) in pieces {
             let before = StoreView::new(self.tables).piece(&what)?;
             let after = match is_sold {
                 true => PieceRecord {
@@ -168,7 +183,7 @@ impl Rules<'_, '_> {
                     receipt: receipt.id.clone(),
                 },
                 false => PieceRecord {
-                    sold: before.sold - 1,
+                    sold: (before.sold - 1).max(least),
                     receipt: before.receipt.clone(),
                 },
             };
@@ -188,5 +203,13 @@ impl Rules<'_, '_> {
             }
         }
         Ok(())
+    }
+}
+
+/// A return with a receipt of this store may be applied before its sale. For any other, no sale is still to come.
+fn least_sold(line: &Line) -> i64 {
+    match line.takes_back() {
+        Some((receipt, ..)) if !ReceiptCode::is_others(receipt) => i64::MIN,
+        _ => 0,
     }
 }

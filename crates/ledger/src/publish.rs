@@ -42,8 +42,12 @@ impl Rules<'_, '_> {
         let version = BookVersion(self.count(BOOK)?);
         self.note_taken(published, TakenPublication { number, version })?;
         let (mut reasons, mut conflicts) = (left_out.to_vec(), Vec::new());
-        for record in records {
-            match self.mixed_currencies(slice::from_ref(record))? {
+        // A new manager comes before the old one goes.
+        let (last, first): (Vec<_>, Vec<_>) = records
+            .iter()
+            .partition(|record| matches!(record, Record::Employee(one) if !one.manages()));
+        for record in first.into_iter().chain(last) {
+            match self.objection(slice::from_ref(record))? {
                 None => {
                     if let Record::Customer(customer) = record {
                         self.note_published(&customer.id)?;

@@ -154,6 +154,10 @@ impl sale::StoreQueries for StoreView<'_> {
         self.noted(StoreView::supply(self, what)).unwrap_or(0)
     }
 
+    fn is_back(&self, piece: &Scarce) -> bool {
+        self.noted(self.has_come_back(piece)).unwrap_or(false)
+    }
+
     fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {
         let record = self.noted(self.escrow(&Scarce::Stock(item.clone())))?;
         let orders = record

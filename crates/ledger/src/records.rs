@@ -336,6 +336,8 @@ pub enum ExceptionKind {
     /// A customer owes more on account than the settings allow: lanes that could not reach each other, or
     /// one moment, let them buy it.
     AccountOverLimit,
+    /// A sale used the account of a customer who was erased before it ended.
+    AccountErased,
     /// A lane was missing when the store was recovered; what it sold last may not be known.
     LaneMissing,
     /// Two processes claimed one lane: its disk was copied.

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use catalog::{CustomerId, ItemId, Reference};
-use i18n::exception;
+use i18n::{Note, exception};
 use money::Money;
 use sale::{
-    PostVoid, PurchaseHistory, Receipt, Scarce, Signing, account_key, customer_of_points,
+    PostVoid, PurchaseHistory, Receipt, Scarce, Signing, Tender, account_key, customer_of_points,
     gift_card_of, points_key, voucher_of,
 };
 
@@ -43,23 +43,35 @@ impl Rules<'_, '_> {
         self.given(receipt, &record)?;
         // Its returns may have come before it did.
         for line in over {
-            self.returned_too_much(entry, &receipt.id, line)?;
+            self.returned_too_much(entry, (&receipt.id, line), None)?;
         }
         for line in &receipt.lines {
             let of = line.detail.returned.as_ref();
             if let Some(of) = of.filter(|of| of.unreceipted.is_none()) {
-                self.returned(entry, &of.receipt, of.line, line.quantity.milli())?;
+                let refund = exception::RefundedOn {
+                    receipt: &receipt.id,
+                    amount: Money::from_minor(line.given_back_minor(), receipt.change.currency()),
+                };
+                self.returned(
+                    entry,
+                    (&of.receipt, of.line),
+                    line.quantity.milli(),
+                    refund.note(),
+                )?;
             }
         }
         for (key, minor) in receipt.unreceipted() {
             self.unreceipted(entry, receipt, &key, minor)?;
         }
-        for (key, added) in receipt.credit_moves() {
+        // Additions first, so that no balance dips below zero in between.
+        let mut moves = receipt.credit_moves();
+        moves.sort_by_key(|(_, added)| *added < 0);
+        for (key, added) in moves {
             self.credit(entry, receipt, &key, added)?;
         }
         self.points(entry, receipt, &record)?;
         for (customer, added) in receipt.account_moves() {
-            self.account(entry, customer, added)?;
+            self.account(entry, receipt, customer, added)?;
         }
         for (of, tender, minor) in receipt.refunds() {
             self.refunded(of, tender, minor)?;
@@ -71,7 +83,7 @@ impl Rules<'_, '_> {
         // What voids it may have come before it did: then all that it used can be used again.
         if record.voided_by.is_none() {
             for key in receipt.used_once() {
-                self.used_once(entry, &key, &receipt.id)?;
+                self.used_once(entry, &key, receipt)?;
             }
         }
         match &receipt.detail.voids {
@@ -164,12 +176,23 @@ impl Rules<'_, '_> {
     }
 
     /// Notes where a coupon or a voucher was used that can be used once, by its key.
-    fn used_once(&mut self, entry: &Entry, key: &str, receipt: &str) -> Result<(), TableError> {
+    fn used_once(&mut self, entry: &Entry, key: &str, receipt: &Receipt) -> Result<(), TableError> {
         let first: Option<String> = row(self.tables, Table::Coupon, key.as_bytes())?;
         let Some(first) = first else {
-            return self.put(Table::Coupon, key.as_bytes(), &receipt);
+            return self.put(Table::Coupon, key.as_bytes(), &receipt.id);
         };
-        let (second, lane) = (receipt, self.lane_number(entry.lane)?);
+        // Both receipts of one sale have its coupons, and the vouchers that were handed in before it was taken over.
+        if let Some((original, inherited)) = StoreView::new(self.tables).duplicated_by(receipt)? {
+            let was_inherited = |voucher| {
+                inherited.iter().any(
+                    |tender| matches!(tender, Tender::Voucher { number, .. } if number == voucher),
+                )
+            };
+            if original == first && voucher_of(key).is_none_or(was_inherited) {
+                return Ok(());
+            }
+        }
+        let (second, lane) = (&receipt.id, self.lane_number(entry.lane)?);
         let (kind, twice) = match voucher_of(key) {
             Some(voucher) => {
                 let twice = exception::VoucherTwice {
@@ -200,9 +223,9 @@ impl Rules<'_, '_> {
     fn returned(
         &mut self,
         entry: &Entry,
-        id: &str,
-        line: u32,
+        (id, line): (&str, u32),
         milli: i64,
+        refund: Note,
     ) -> Result<(), TableError> {
         let before = self.receipt_record(id)?;
         let mut record = before.clone();
@@ -212,7 +235,7 @@ impl Rules<'_, '_> {
         self.put(Table::Receipt, id.as_bytes(), &record)?;
         self.given_back(&before, &record)?;
         match over {
-            true => self.returned_too_much(entry, id, line),
+            true => self.returned_too_much(entry, (id, line), Some(refund)),
             false => Ok(()),
         }
     }
@@ -253,7 +276,12 @@ impl Rules<'_, '_> {
         self.put(Table::Receipt, receipt.as_bytes(), &record)
     }
 
-    fn returned_too_much(&mut self, entry: &Entry, id: &str, line: u32) -> Result<(), TableError> {
+    fn returned_too_much(
+        &mut self,
+        entry: &Entry,
+        (id, line): (&str, u32),
+        refund: Option<Note>,
+    ) -> Result<(), TableError> {
         if planted::is("conflict-unnoticed") {
             return Ok(());
         }
@@ -263,7 +291,8 @@ impl Rules<'_, '_> {
             receipt: id,
             lane: self.lane_number(entry.lane)?,
         };
-        self.exception(ExceptionKind::ReturnedTwice, Some(entry), twice.note())
+        let told = refund.into_iter().fold(twice.note(), Note::and);
+        self.exception(ExceptionKind::ReturnedTwice, Some(entry), told)
     }
 
     /// Counts the points that were earned and spent with a receipt. Some of its goods may have come back
@@ -308,11 +337,16 @@ impl Rules<'_, '_> {
     fn account(
         &mut self,
         entry: &Entry,
+        receipt: &Receipt,
         customer: &CustomerId,
         added: i64,
     ) -> Result<(), TableError> {
         let Some(customer) = counts_to(self.tables, customer)? else {
-            return Ok(());
+            let lost = exception::AccountErased {
+                receipt: &receipt.id,
+                amount: Money::from_minor(added, receipt.change.currency()),
+            };
+            return self.exception(ExceptionKind::AccountErased, Some(entry), lost.note());
         };
         let key = account_key(&customer);
         let before: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);

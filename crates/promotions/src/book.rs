@@ -351,6 +351,17 @@ impl CompiledBook {
         self.coupons.contains_key(code)
     }
 
+    /// The coupon that a typed code means, whatever its capitals.
+    pub fn coupon_called(&self, typed: &str) -> Option<&str> {
+        let exact = self.coupons.get_key_value(typed).map(|(code, _)| code);
+        // Nearly every scan is all digits.
+        let has_letters = typed.bytes().any(|b| b.is_ascii_alphabetic());
+        let mut others = self.coupons.keys().take_while(|_| has_letters);
+        exact
+            .or_else(|| others.find(|code| code.eq_ignore_ascii_case(typed)))
+            .map(String::as_str)
+    }
+
     /// Whether several of this coupon give more than one of it.
     pub fn counts_coupons(&self, code: &str) -> bool {
         self.coupons.get(code).is_some_and(|counted| *counted)

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::PromotionFile;
 use crate::tree::{self, Node};
+pub(crate) use reader::distance;
 use reader::{Keys, Reader};
 
 /// The schema that is understood, as `schema` states it.

@@ -1,6 +1,6 @@
 //! Hours and days in which goods may not be sold. They are checked at the scan and again when payment begins.
 
-use catalog::{GoodsFilter, Item, SalesBan};
+use catalog::{GoodsFilter, Item, Reference, SalesBan};
 use jiff::civil::Date;
 
 use crate::{Cart, CartPhase, Context, Line, LocalTime, Refusal};
@@ -12,12 +12,18 @@ impl Line {
     pub(crate) fn is_among(&self, goods: &GoodsFilter) -> bool {
         goods.matches(&self.item, &self.department, &self.detail.attributes)
     }
+
+    /// The items in it, if it is a kit.
+    pub(crate) fn parts(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {
+        self.detail
+            .kit
+            .iter()
+            .filter_map(|part| reference.item(&part.item))
+    }
 }
 
 pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let is_among =
-        |goods: &GoodsFilter| goods.matches(&item.id, &item.department, &item.selling.attributes);
-    check(&item.description, is_among, ctx)
+    check(&item.description, |goods| goods.has(item), ctx)
 }
 
 pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
@@ -30,12 +36,7 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> 
         .filter(|line| line.detail.returned.is_none())
     {
         check(&line.description, |goods| line.is_among(goods), ctx)?;
-        for part in line
-            .detail
-            .kit
-            .iter()
-            .filter_map(|part| ctx.reference.item(&part.item))
-        {
+        for part in line.parts(ctx.reference) {
             check_item(&part, ctx)?;
         }
     }

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Settings, TenderRule};
+use catalog::{GoodsFilter, Reference, Settings, TenderRule};
 use money::Money;
 
 use crate::tender::least;
@@ -22,17 +22,20 @@ pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a 
         .filter(|rule| rule.is_restricted())
 }
 
-fn allows(rule: &TenderRule, line: &Line) -> bool {
+/// A kit is excepted if any of its parts is.
+fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
+    let is_excepted = |goods: &GoodsFilter| {
+        let mut parts = line.parts(reference);
+        line.is_among(goods) || parts.any(|part| goods.has(&part))
+    };
     rule.only.as_ref().is_none_or(|goods| line.is_among(goods))
-        && !rule
-            .except
-            .as_ref()
-            .is_some_and(|goods| line.is_among(goods))
+        && !rule.except.as_ref().is_some_and(is_excepted)
 }
 
 /// Whether goods that food stamps paid for come back in a sale of goods that they may not pay for.
-pub(crate) fn exchanges_food_stamps(cart: &Cart, settings: &Settings) -> bool {
-    let Some(rule) = restriction(settings, FOOD_STAMPS) else {
+pub(crate) fn exchanges_food_stamps(cart: &Cart, reference: &dyn Reference) -> bool {
+    let settings = reference.settings();
+    let Some(rule) = restriction(&settings, FOOD_STAMPS) else {
         return false;
     };
     let mut back = cart
@@ -42,12 +45,18 @@ pub(crate) fn exchanges_food_stamps(cart: &Cart, settings: &Settings) -> bool {
         .live_lines()
         .filter(|line| line.detail.returned.is_none());
     back.any(|of| of.cost.tax_detail.food_stamps.is_some())
-        && sold.any(|line| line.is_money() || !allows(rule, line))
+        && sold.any(|line| line.is_money() || !allows(rule, line, reference))
 }
 
 /// The most that a restricted tender may still pay, in minor units. No goods are paid for twice: any group of
 /// restricted tenders pays at most for the goods that one of them allows.
-pub(crate) fn payable_minor(cart: &Cart, totals: &Totals, settings: &Settings, kind: &str) -> i64 {
+pub(crate) fn payable_minor(
+    cart: &Cart,
+    totals: &Totals,
+    reference: &dyn Reference,
+    kind: &str,
+) -> i64 {
+    let settings = &*reference.settings();
     let used: BTreeSet<&str> = cart.tenders.iter().map(Tender::kind).collect();
     let mut groups = vec![vec![kind]];
     for other in used {
@@ -62,7 +71,7 @@ pub(crate) fn payable_minor(cart: &Cart, totals: &Totals, settings: &Settings, k
     let left = |group: &Vec<&str>| {
         let rules = || group.iter().filter_map(|kind| restriction(settings, kind));
         let lines = cart.live_lines().zip(&totals.lines);
-        let allowed = lines.filter(|(line, _)| rules().any(|rule| allows(rule, line)));
+        let allowed = lines.filter(|(line, _)| rules().any(|rule| allows(rule, line, reference)));
         let costs =
             allowed.map(|(line, cost)| cost.net() + cost.deposit + cost.tax_on_top(&line.tax));
         let paid = cart
@@ -78,10 +87,15 @@ pub(crate) fn payable_minor(cart: &Cart, totals: &Totals, settings: &Settings, k
 }
 
 /// Food stamps for as much of `most` as eligible goods still cost without tax.
-pub(crate) fn food_stamps(cart: &Cart, totals: &Totals, rule: &TenderRule, most: Money) -> Tender {
+pub(crate) fn food_stamps(
+    cart: &Cart,
+    totals: &Totals,
+    (rule, reference): (&TenderRule, &dyn Reference),
+    most: Money,
+) -> Tender {
     let mut eligible: Vec<(&Line, &LineTotal)> = cart.live_lines().zip(&totals.lines).collect();
     eligible.retain(|(line, _)| {
-        allows(rule, line) && !line.is_money() && line.detail.returned.is_none()
+        allows(rule, line, reference) && !line.is_money() && line.detail.returned.is_none()
     });
     eligible.sort_by_key(|(line, _)| Reverse(line.tax.rate));
     let zero = Money::zero(most.currency());

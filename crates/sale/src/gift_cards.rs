@@ -6,7 +6,7 @@
 
 use money::Money;
 
-use crate::tender::{least, number_of};
+use crate::tender::{bearer_number, least};
 use crate::{Cart, Context, Line, Receipt, Refusal, Scarce, Tender};
 
 /// No number of a credit note begins like this.
@@ -65,7 +65,7 @@ pub(crate) fn spend(
     due: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = number_of(number)?;
+    let number = bearer_number(number)?;
     let held = holds(cart, &number, ctx);
     let here = held.as_ref().map_or(0, |held| held.minor());
     if here < amount.unwrap_or(due).minor() {
@@ -76,7 +76,9 @@ pub(crate) fn spend(
     let held = planted::instead("gift-card-never-empty", due, held);
     let amount = amount.unwrap_or(least(held, due));
     if amount > held || amount.minor() <= 0 {
-        return Err(Refusal::GiftCardTooSmall { left: held });
+        return Err(Refusal::GiftCardTooSmall {
+            left: Money::from_minor(here.max(0), held.currency()),
+        });
     }
     Ok(Tender::GiftCard {
         number,
@@ -92,7 +94,7 @@ pub(crate) fn give_back(
     amount: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = number_of(number)?;
+    let number = bearer_number(number)?;
     let held = holds(cart, &number, ctx);
     if held.is_err() {
         ctx.needs_balance(Scarce::GiftCard(number.clone()), false)?;

@@ -79,8 +79,15 @@ fn serial(
         (None, Some(typed)) => Some(number_of(typed)?),
         (None, None) => None,
     };
-    found.marks.serial.clone_from(&serial);
     let is_gift_card = found.item.selling.gift_card;
+    let serial = serial.map(|serial| {
+        if is_gift_card {
+            serial.to_ascii_uppercase()
+        } else {
+            serial
+        }
+    });
+    found.marks.serial.clone_from(&serial);
     if !found.item.selling.ask_serial && !is_gift_card {
         return Ok(());
     }
@@ -109,7 +116,12 @@ fn serial(
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     let mut same = lines.filter(|line| {
         let sold = line.detail.returned.is_none() && line.item == found.item.id;
-        sold && line.detail.marks.serial.as_ref() == Some(&serial)
+        sold && line
+            .detail
+            .marks
+            .serial
+            .as_ref()
+            .is_some_and(|own| own.eq_ignore_ascii_case(&serial))
     });
     match same.next() {
         Some(_) => Err(Refusal::SerialTwice {
@@ -134,7 +146,7 @@ pub(crate) fn one_piece(line: &Line, quantity: Quantity, ctx: &Context<'_>) -> R
     }
 }
 
-fn asks_serial(item: &ItemId, ctx: &Context<'_>) -> bool {
+pub(crate) fn asks_serial(item: &ItemId, ctx: &Context<'_>) -> bool {
     let found = ctx.reference.item(item);
     found.is_some_and(|item| item.selling.ask_serial)
 }
@@ -149,7 +161,7 @@ pub(crate) fn same_piece(
         return Ok(());
     };
     match named.map(str::trim) {
-        Some(named) if named == serial => Ok(()),
+        Some(named) if named.eq_ignore_ascii_case(serial) => Ok(()),
         Some(_) => Err(Refusal::OtherSerial {
             description: source.description.clone(),
         }),

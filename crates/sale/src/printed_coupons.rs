@@ -67,6 +67,18 @@ pub(crate) fn issue(
     printed
 }
 
+/// Refuses to begin a payment if the goods that earned one of its coupons have come back since it was scanned.
+pub(crate) fn still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let refusals = cart
+        .terms
+        .coupons
+        .iter()
+        .filter_map(|coupon| verify(coupon, Some(cart), ctx).err());
+    let mut lapsed =
+        refusals.filter(|refusal| matches!(refusal, Refusal::CouponGoodsReturned { .. }));
+    lapsed.next().map_or(Ok(()), Err)
+}
+
 /// Refuses a coupon that was never printed, has expired, or was earned by goods that were returned.
 pub(crate) fn verify(
     handed: &HandedCoupon,

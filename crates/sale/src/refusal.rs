@@ -46,6 +46,7 @@ worded! {
             /// Metres, litres or hours.
             unit: Unit,
         },
+        LabelNotForPieces { description: String },
         ScannerLayout { meant: String },
         NotSoldNow { description: String },
         DateInDoubt {

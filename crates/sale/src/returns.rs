@@ -134,6 +134,7 @@ pub(crate) fn take_back(
     }
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
     let line = return_line(register, asked, number, ctx)?;
+    not_back_yet(&line, ctx)?;
     let others = register.cart.iter().flat_map(Cart::live_lines);
     let back = others.chain([&line]).map(given_for);
     let back = back.fold(Money::zero(line.unit_price.currency()), |sum, one| {
@@ -270,20 +271,42 @@ pub(crate) fn still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Ref
         let sold = ctx.queries.receipt(&of.receipt);
         let known = sold.as_ref().map_or(0, |sold| sold.returned_milli(of.line));
         let differ = sold.iter().any(|sold| sold.units_differ(of.line));
-        if known <= of.before_milli && (!differ || follow_on(cart, of, known)) {
+        let mut source = sold.iter().flat_map(|sold| &sold.receipt.lines);
+        let source = source.find(|source| source.number == of.line);
+        let left = source.map(|source| source.quantity.milli() - known);
+        // A line that was voided leaves a gap, so where the first one starts says nothing about the sum.
+        let fits = left.is_none_or(|left| in_cart(Some(cart), &of.receipt, of.line) <= left);
+        if fits && known <= of.before_milli && (!differ || follow_on(cart, of, known)) {
             continue;
         }
-        let source = sold.iter().flat_map(|sold| &sold.receipt.lines);
-        let whole = source
-            .filter(|source| source.number == of.line)
-            .map(|source| source.quantity.milli());
-        let left = whole.sum::<i64>() - known;
         return Err(Refusal::AlreadyReturned {
             description: line.description.clone(),
-            left: quantity_text(left.max(0), line.quantity.unit()),
+            left: quantity_text(left.unwrap_or(0).max(0), line.quantity.unit()),
         });
     }
-    Ok(())
+    let mut back = cart
+        .live_lines()
+        .filter(|line| line.detail.returned.is_some());
+    back.try_for_each(|line| not_back_yet(line, ctx))
+}
+
+/// Refuses a piece with a serial number that has come back before, with or without a receipt. One that another store
+/// sold may have been here before.
+pub(crate) fn not_back_yet(line: &Line, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let is_others = line
+        .takes_back()
+        .is_some_and(|(receipt, ..)| ReceiptCode::is_others(receipt));
+    match line.piece() {
+        Some(piece)
+            if !is_others && goods::asks_serial(&line.item, ctx) && ctx.queries.is_back(&piece) =>
+        {
+            Err(Refusal::AlreadyReturned {
+                description: line.description.clone(),
+                left: quantity_text(0, line.quantity.unit()),
+            })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Whether the returns of a line in a cart start after the first `known_milli` units and have no gaps.

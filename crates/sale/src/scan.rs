@@ -245,6 +245,14 @@ fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Fou
     let item = item.ok_or_else(|| Refusal::UnknownCode {
         scanned: shown(code),
     })?;
+    // A maker's code may tell what a pack weighs. A scale's label is there for its weight alone.
+    if matches!(scanned.code, ItemCode::Embedded(_))
+        && scanned.weight.is_some()
+        && item.sold_by == Unit::Each
+    {
+        let description = item.description;
+        return Err(Refusal::LabelNotForPieces { description });
+    }
     Ok(Found::Item(Box::new(FoundItem {
         quantity: scanned.weight.or(scanned.count),
         price: scanned.price,

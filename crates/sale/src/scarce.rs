@@ -150,8 +150,9 @@ impl Line {
             .detail
             .marks
             .serial
-            .clone()
-            .filter(|_| !self.is_money())?;
+            .as_ref()
+            .filter(|_| !self.is_money())?
+            .to_ascii_uppercase();
         Some(Scarce::Serial {
             item: self.item.clone(),
             serial,

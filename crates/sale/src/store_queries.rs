@@ -25,6 +25,11 @@ pub trait StoreQueries {
         1
     }
 
+    /// Whether a piece with a serial number has come back and was not sold since.
+    fn is_back(&self, _piece: &Scarce) -> bool {
+        false
+    }
+
     /// Whether other stores accept the same thing.
     fn is_chain_wide(&self, _what: &Scarce) -> bool {
         false

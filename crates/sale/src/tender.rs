@@ -94,6 +94,7 @@ pub(crate) struct Paying<'a> {
     totals: Option<Totals>,
     due: Money,
     before: Money,
+    reference: &'a dyn catalog::Reference,
     /// Starts the payment if necessary.
     events: Vec<Event>,
     at: crate::LocalTime,
@@ -122,7 +123,8 @@ impl<'a> Paying<'a> {
         let (mut cart, book, mut events) = match cart.phase {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
-                if eligible::exchanges_food_stamps(cart, &settings) {
+                crate::printed_coupons::still_earned(cart, ctx)?;
+                if eligible::exchanges_food_stamps(cart, ctx.reference) {
                     return Err(Refusal::FoodStampsExchanged);
                 }
                 let quoted = requote::as_paying_begins(cart, ctx);
@@ -153,6 +155,7 @@ impl<'a> Paying<'a> {
             totals,
             before: cart.paid().unwrap_or(Money::zero(settings.currency)),
             settings,
+            reference: ctx.reference,
             cart,
             due,
             events,
@@ -172,6 +175,7 @@ impl<'a> Paying<'a> {
             book: ctx.book,
             before: cart.paid().unwrap_or(Money::zero(settings.currency)),
             settings,
+            reference: ctx.reference,
             totals: None,
             due,
             events: Vec::new(),
@@ -199,7 +203,7 @@ impl<'a> Paying<'a> {
         if left.minor() <= 0 || eligible::restriction(&self.settings, tender).is_none() {
             return Ok(left);
         }
-        let most = eligible::payable_minor(&self.cart, &self.priced(), &self.settings, tender);
+        let most = eligible::payable_minor(&self.cart, &self.priced(), self.reference, tender);
         match Money::from_minor(most, left.currency()) {
             most if most.is_zero() => Err(not_for_goods(tender, most)),
             most => Ok(least(most, left)),
@@ -233,7 +237,7 @@ impl<'a> Paying<'a> {
         // Less tax leaves less to pay, and food stamps never get change. A smaller tender only raises the tax, so
         // the second round is the last.
         loop {
-            let tender = eligible::food_stamps(&self.cart, &totals, rule, most);
+            let tender = eligible::food_stamps(&self.cart, &totals, (rule, self.reference), most);
             let amount = tender.amount();
             if amount.is_zero() || asked.is_some_and(|asked| asked > amount) {
                 return Err(not_for_goods(FOOD_STAMPS, amount));
@@ -638,6 +642,11 @@ fn foreign(paying: &Paying<'_>, currency: &str, amount: Option<&str>) -> Result<
         rate: rate.rate.clone(),
         amount,
     })
+}
+
+/// The number of a gift card, a voucher or a credit note. It is the same one however its letters are typed.
+pub(crate) fn bearer_number(text: &str) -> Result<String, Refusal> {
+    number_of(text).map(|number| number.to_ascii_uppercase())
 }
 
 pub(crate) fn number_of(text: &str) -> Result<String, Refusal> {

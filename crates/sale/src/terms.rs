@@ -272,19 +272,15 @@ pub(crate) fn evolve(terms: &mut Terms, event: &Event) {
 /// The coupon with a text that a promotion of the book asks for: its code, or its code and serial number after
 /// a colon.
 pub(crate) fn coupon_in(book: &CompiledBook, text: &str) -> Option<HandedCoupon> {
-    if book.takes_coupon(text) {
-        let code = text.to_owned();
-        return Some(HandedCoupon {
-            code,
-            serial: None,
-            asks: None,
-        });
-    }
-    let (code, serial) = text.split_once(SERIAL_MARK)?;
-    let known = book.takes_coupon(code) && !serial.is_empty();
-    known.then(|| HandedCoupon {
-        code: code.to_owned(),
-        serial: Some(serial.to_owned()),
+    let (code, serial) = match text.split_once(SERIAL_MARK) {
+        Some((code, serial)) if book.coupon_called(text).is_none() && !serial.is_empty() => {
+            (code, Some(serial))
+        }
+        _ => (text, None),
+    };
+    Some(HandedCoupon {
+        code: book.coupon_called(code)?.to_owned(),
+        serial: serial.map(|serial| serial.trim().to_ascii_uppercase()),
         asks: None,
     })
 }

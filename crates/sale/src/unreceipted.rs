@@ -92,6 +92,7 @@ pub(crate) fn take_back(
     let reason = reasoned(asked.reason)?;
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
     let mut line = goods_of(register, asked, number, ctx)?;
+    crate::returns::not_back_yet(&line, ctx)?;
     let sold = price(
         &alone(register, vec![line.clone()], ctx),
         ctx.book,
@@ -167,7 +168,7 @@ impl Line {
     }
 
     /// The refund in minor units; 0 for a line that sells.
-    pub(crate) fn given_back_minor(&self) -> i64 {
+    pub fn given_back_minor(&self) -> i64 {
         let Some(of) = &self.detail.returned else {
             return 0;
         };

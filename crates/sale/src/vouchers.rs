@@ -6,7 +6,7 @@
 use money::Money;
 
 use crate::receipt_code::credit_note_label;
-use crate::tender::{least, number_of};
+use crate::tender::{bearer_number, least};
 use crate::{Cart, Context, HandedCoupon, Receipt, ReceiptCode, Refusal, Tender};
 
 /// No coupon begins like this: each has a code before its own number.
@@ -48,7 +48,7 @@ pub(crate) fn spend_voucher(
     most: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = number_of(number)?;
+    let number = bearer_number(number)?;
     let is_it =
         |tender: &Tender| matches!(tender, Tender::Voucher { number: n, .. } if *n == number);
     if cart.tenders.iter().any(is_it) {
@@ -67,11 +67,10 @@ pub(crate) fn spend_voucher(
 /// The number of a credit note, from the number or the barcode. The balance of another store's note is in that
 /// store's books.
 fn credit_note(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
-    let number = number_of(text)?;
-    let code = number.to_ascii_uppercase();
+    let code = bearer_number(text)?;
     let label = credit_note_label(&code);
     let Some(made_by) = ReceiptCode::of_credit_note(&label) else {
-        return Ok(number);
+        return Ok(code);
     };
     let note = code[..code.len() - made_by.mark.map_or(0, |mark| mark.len() + 1)].to_owned();
     let Some(receipt) = made_by.elsewhere(ctx.store) else {

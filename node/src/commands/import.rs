@@ -25,7 +25,7 @@ pub struct ImportArgs {
     /// CSV with a header (gzip or plain), or a promotions or settings file (TOML).
     pub file: PathBuf,
     /// items, departments, taxes, employees, customers, recalls, promotions or settings [default: by the
-    /// file's header or name].
+    /// file's content].
     #[arg(long)]
     pub kind: Option<String>,
     /// Say what would change, and change nothing.
@@ -43,7 +43,7 @@ pub struct ImportArgs {
 
 pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     let bytes = content(&args.file)?;
-    let kind = args.kind.clone().or_else(|| kind_by_name(&args.file));
+    let kind = args.kind.clone().or_else(|| kind_of(&args.file));
     let to_propose = args.map.as_deref().filter(|file| !file.exists());
     let map = serde_json::to_string(&read_map(args.map.as_deref().filter(|file| file.exists()))?)?;
     let runtime = super::runtime()?;
@@ -150,11 +150,11 @@ fn summary_text(summary: &ImportSummary) -> String {
     let changes = summary
         .changes
         .iter()
-        .map(|(field, count)| format!("\n  {field}: changed in {count}"));
+        .map(|(field, count)| format!("\n  {field}: {count} changed"));
     let losses = summary
         .losses
         .iter()
-        .map(|(field, count)| format!("\n  {field}: CLEARED in {count}"));
+        .map(|(field, count)| format!("\n  {field}: {count} REMOVED"));
     let notes = summary.notes.iter().map(|note| format!("\n{note}"));
     counts
         .into_iter()
@@ -198,13 +198,24 @@ pub fn content(file: &Path) -> anyhow::Result<Vec<u8>> {
     Ok(lines.collect::<String>().into_bytes())
 }
 
-/// TOML files are told by their name, CSV files by their header.
-pub fn kind_by_name(file: &Path) -> Option<String> {
-    let name = file.file_name()?.to_str()?;
-    let known = ["promotions", "settings"];
-    let kind = known.iter().find(|kind| name.starts_with(**kind));
-    kind.filter(|_| name.ends_with(".toml"))
-        .map(|kind| (*kind).to_owned())
+/// The kind of a TOML file: only promotions name their schema. CSV files are told by their header.
+pub fn kind_of(file: &Path) -> Option<String> {
+    let name = file
+        .file_name()?
+        .to_str()
+        .filter(|name| name.ends_with(".toml"))?;
+    let is_promotions = |line: &str| {
+        ["schema", "[[promotion]]"]
+            .iter()
+            .any(|start| line.trim_start().starts_with(start))
+    };
+    let text = std::fs::read_to_string(file).unwrap_or_default();
+    Some(
+        match name.starts_with("promotions") || text.lines().any(is_promotions) {
+            true => "promotions".to_owned(),
+            false => "settings".to_owned(),
+        },
+    )
 }
 
 /// What became of a file; `done` is what was done with its good rows.

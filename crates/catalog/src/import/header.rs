@@ -26,7 +26,8 @@ const ITEMS: &[&str] = &[
     "other_id token system_id id",
     "group handle url_handle",
     "option variation_name option1_value option2_value option3_value option_1_value option_2_value option_3_value \
-     variant_option_one_value variant_option_two_value variant_option_three_value variant_values",
+     variant_option_one_value variant_option_two_value variant_option_three_value variant_values \
+     attribute_1_value_s attribute_2_value_s attribute_3_value_s",
     "taxable variant_taxable charge_tax tax_status",
     "weighed sold_by_weight to_weight to_weigh_with_scale",
     "alcohol contains_alcohol",
@@ -34,6 +35,7 @@ const ITEMS: &[&str] = &[
     "sale_price",
     "tax_flag",
     "archived",
+    "active",
     "parent",
     "row_type",
     "plu",
@@ -76,11 +78,10 @@ const CUSTOMERS: &[&str] = &[
 ];
 /// Fields that several columns may fill.
 const MANY: [&str; 3] = ["gtin", "option", "tax_flag"];
-/// A column with one of these words, or with "tax" or "steuer" in one, is never left out unless a map says so, or
-/// another one gives the tax.
-const TAX_WORDS: [&str; 13] = [
-    "vat", "vatrate", "vatcode", "gst", "hst", "pst", "moms", "ust", "impuesto", "mwst", "tva",
-    "iva", "btw",
+/// Names of taxes. A column that may be one is never left out unless a map says so.
+const TAX_WORDS: [&str; 14] = [
+    "vat", "vatrate", "vatcode", "gst", "hst", "pst", "qst", "moms", "ust", "impuesto", "mwst",
+    "tva", "iva", "btw",
 ];
 
 fn columns(kind: ImportKind) -> &'static [&'static str] {
@@ -157,11 +158,17 @@ impl Header {
                 .any(has),
             has("parent"),
         );
+        let (has_handle, has_description) =
+            (has("handle") || has("url_handle"), has("description"));
         for (plain, name) in plain.iter_mut().zip(names) {
             match plain.as_str() {
                 _ if map.contains_key(name) => plain.clear(),
                 // Beside a name, a description is the text of a web page.
                 "description" if has_name => plain.clear(),
+                "item" if has_description && !has_name && !is_lightspeed_r => {
+                    *plain = "item_code".to_owned()
+                }
+                "status" if has_handle => *plain = "active".to_owned(),
                 "type" if has_parents => *plain = "row_type".to_owned(),
                 "in_stock" if name.ends_with('?') => plain.clear(),
                 "inventory_tracker" | "inventory_policy" => plain.clear(),
@@ -221,7 +228,9 @@ impl Header {
             ImportKind::Items if has("gtin") || (has("description") && has("price")) => &[],
             ImportKind::Items => &["item_id"],
             ImportKind::Departments => &["department_id"],
-            ImportKind::Taxes => &["tax_id", "rate"],
+            // An export of goods may have a tax_id, too.
+            ImportKind::Taxes if self.fields.contains(&None) => &["tax_id", "rate"],
+            ImportKind::Taxes => &["tax_id"],
             ImportKind::Employees => &["employee_id"],
             ImportKind::Customers => &["customer_id"],
             ImportKind::Recalls => &["item_id", "recalled_lots", "reason"],
@@ -243,42 +252,42 @@ impl Header {
                 "the columns are not understood: there is none for {field}"
             ));
         }
-        let wants_tax = self.kind == ImportKind::Items
-            && !self
-                .fields
-                .iter()
-                .flatten()
-                .any(|field| field.starts_with("tax"));
-        self.names
-            .iter()
-            .zip(&self.fields)
-            .find_map(|(name, field)| match field {
-                Some(field)
-                    if !MANY.contains(field)
-                        && (self.names.iter().filter(|other| *other == name).count() > 1
-                            || self
-                                .fields
-                                .iter()
-                                .flatten()
-                                .filter(|other| *other == field)
-                                .count()
-                                > 1) =>
-                {
-                    Some(format!("the column {field} is there twice"))
-                }
-                None if wants_tax
-                    && !map.contains_key(name)
-                    && plain_name(name).split('_').any(|word| {
-                        TAX_WORDS.contains(&word) || word.contains("tax") || word.contains("steuer")
-                    }) =>
-                {
-                    Some(format!(
-                        "the column '{name}' may be a tax: map it to tax, or to nothing"
-                    ))
-                }
-                _ => None,
-            })
+        let meant = || self.fields.iter().flatten();
+        let has_tax = meant().any(|field| field.starts_with("tax"));
+        let is_twice = |name: &String, field: &&str| {
+            // A map may name several taxes, which add up.
+            let may_repeat = MANY.contains(field) || (*field == "tax" && map.contains_key(name));
+            !may_repeat
+                && (self.names.iter().filter(|other| *other == name).count() > 1
+                    || meant().filter(|other| *other == field).count() > 1)
+        };
+        let mut columns = self.names.iter().zip(&self.fields);
+        columns.find_map(|(name, field)| match field {
+            Some(field) if is_twice(name, field) => {
+                Some(format!("the column {field} is there twice"))
+            }
+            None if self.kind == ImportKind::Items
+                && !map.contains_key(name)
+                && may_be_tax(name, has_tax) =>
+            {
+                Some(format!(
+                    "the column '{name}' may be a tax: map it to tax, or to nothing"
+                ))
+            }
+            _ => None,
+        })
     }
+}
+
+/// Whether a column that is not understood may be a tax. Beside one that is, only a bare name such as `PST` or `Tax 2` is.
+fn may_be_tax(column: &str, has_tax: bool) -> bool {
+    let name = plain_name(column);
+    if has_tax {
+        let bare = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '_');
+        return bare == "tax" || TAX_WORDS.contains(&bare);
+    }
+    name.split('_')
+        .any(|word| TAX_WORDS.contains(&word) || word.contains("tax") || word.contains("steuer"))
 }
 
 fn delimiter(line: &[u8]) -> u8 {

@@ -6,13 +6,15 @@ mod tax_names;
 use std::collections::BTreeMap;
 
 use money::{Currency, Unit};
+use rust_decimal::Decimal;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::patch::TEXT_CHARS_MAX;
+use super::units::unit_named;
 use super::words::slug;
-use super::{ImportKind, ImportProblem, Problems, RowPatch, Seen, people, reference, taxes};
+use super::{ImportKind, ImportProblem, Problems, RowPatch, Seen, people, reference};
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::{CustomerField, Item, ItemCode, Record, Reference, Settings, TaxCategory};
 
@@ -113,6 +115,7 @@ impl Merger {
     ) -> Result<Vec<Record>, Vec<ImportProblem>> {
         if patch.kind == ImportKind::Items {
             self.read_barcodes(&mut patch, store);
+            self.in_whole_units(&mut patch);
             identify(&mut patch, store);
         }
         let old = store.and_then(|store| held(&patch, store));
@@ -149,9 +152,9 @@ impl Merger {
             (ImportKind::Items, _) => self.item(&mut patch, None, store),
             (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
             (ImportKind::Taxes, Some(Record::Tax(old))) if !is_stated("parts") => {
-                self.tax_with_old_parts(&patch, old)
+                self.tax_with_old_parts(&mut patch, old)
             }
-            (ImportKind::Taxes, _) => taxes::tax(&patch, patch.currency, &mut self.seen),
+            (ImportKind::Taxes, _) => self.tax(&mut patch),
             (ImportKind::Employees, _) => people::employee(&patch, &mut self.seen),
             (ImportKind::Customers, _) => people::customer(&patch, &mut self.seen),
             (ImportKind::Recalls, _) => self.recall(&mut patch, store),
@@ -187,10 +190,10 @@ impl Merger {
 
     fn tax_with_old_parts(
         &mut self,
-        patch: &RowPatch,
+        patch: &mut RowPatch,
         old: &TaxCategory,
     ) -> Result<Vec<Record>, Problems> {
-        let mut records = taxes::tax(patch, patch.currency, &mut self.seen)?;
+        let mut records = self.tax(patch)?;
         if let [Record::Tax(tax)] = &mut records[..] {
             if tax.rate != old.rate && !old.parts.is_empty() {
                 return Err(patch
@@ -203,6 +206,47 @@ impl Merger {
             tax.parts.clone_from(&old.parts);
         }
         Ok(records)
+    }
+
+    /// Goods that are priced by the gram or the ounce are kept by the kilogram or the pound.
+    fn in_whole_units(&mut self, patch: &mut RowPatch) {
+        let Some((unit, parts @ 2..)) = unit_named(patch.get("sold_by")) else {
+            return;
+        };
+        let (parts, unit) = (Decimal::from(parts), unit.symbol());
+        for field in ["price", "floor", "stock"] {
+            let number = patch.get(field).parse::<Decimal>().ok();
+            let converted = number.and_then(|number| match field {
+                "stock" => number.checked_div(parts),
+                _ => number.checked_mul(parts),
+            });
+            if let Some(converted) = converted {
+                patch.set(field, converted.normalize().to_string());
+            }
+        }
+        let stated = patch.get("sold_by");
+        let note =
+            format!("Price and stock per {stated} are converted: the item is sold per {unit}");
+        self.note(patch.row, &note);
+        patch.set("sold_by", unit);
+    }
+
+    /// What a row says is on hand, in thousandths.
+    fn stock_milli(&mut self, patch: &RowPatch) -> Option<i64> {
+        let text = patch.get("stock");
+        // Square writes "No" where it does not count, and WooCommerce "parent" where the product is counted.
+        if matches!(text.to_lowercase().as_str(), "" | "no" | "parent") {
+            return None;
+        }
+        let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+        let milli = format!("{whole}{decimals:0<3.3}").parse().ok();
+        if milli.is_none() {
+            self.note(
+                patch.row,
+                "The stock is not understood and stays as it is: write a number such as 12 or 2.5",
+            );
+        }
+        milli
     }
 
     /// Fills in what a row of items leaves open, and notes it.
@@ -256,7 +300,7 @@ impl Merger {
                 .into());
         }
         self.complete(patch)?;
-        let stock = stock_milli(patch)?;
+        let stock = self.stock_milli(patch);
         let new_tax = match store {
             Some(_) => self.name_tax(patch, old)?,
             None => None,
@@ -339,29 +383,46 @@ impl ImportSummary {
     }
 }
 
-fn stock_milli(patch: &RowPatch) -> Result<Option<i64>, ImportProblem> {
-    let text = patch.get("stock");
-    // Square writes "No" where it does not count.
-    if text.is_empty() || text.eq_ignore_ascii_case("no") {
-        return Ok(None);
+/// An item that came in without a SKU is numbered by its system's id. A SKU that it gets later is one more code.
+fn keep_number(patch: &mut RowPatch, store: &dyn Reference) {
+    let Some(old) = store.item(&patch.get("other_id").into()) else {
+        return;
+    };
+    let sku = ItemCode::Internal(patch.get("item_id").to_owned());
+    let is_same = match store.item_by_code(&sku) {
+        Some(holder) => holder.id == old.id,
+        None => old.description == patch.get("description"),
+    };
+    if is_same && old.id.0 != patch.get("item_id") {
+        let others = old
+            .codes
+            .iter()
+            .filter(|code| matches!(code, ItemCode::Internal(_) | ItemCode::Embedded(_)));
+        patch.set(
+            "codes",
+            joined(others.chain([&sku]).map(ItemCode::key), ";"),
+        );
+        patch.set("item_id", old.id.0);
     }
-    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
-    format!("{whole}{decimals:0<3.3}")
-        .parse()
-        .map(Some)
-        .map_err(|_| patch.problem("stock", "write a number such as 12 or 2.5"))
 }
 
 /// Gives a row without an item number one: that of the item with its barcode, or else whatever names it best.
 fn identify(patch: &mut RowPatch, store: Store<'_>) {
     if !patch.get("item_id").is_empty() || (patch.has("item_id") && !patch.is_foreign) {
+        if let Some(store) = store.filter(|_| !patch.get("other_id").is_empty()) {
+            keep_number(patch, store);
+        }
         return;
     }
     let barcode = patch.get("gtin").split(';').next().unwrap_or_default();
     let known = reference::any_code(barcode)
         .ok()
         .and_then(|code| store?.item_by_code(&code));
-    let name = slug(patch.get("description"));
+    // Two products may have one title, but never one handle.
+    let name = match patch.get("group") {
+        "" => slug(patch.get("description")),
+        handle => slug(&format!("{handle} {}", patch.get("option"))),
+    };
     let names = [
         patch.get("other_id"),
         barcode.trim_start_matches("i:"),
@@ -527,6 +588,11 @@ pub fn merge_settings(
     merge(&mut merged, named);
     let settings: Settings = serde_json::from_value(merged)?;
     let after = json!(settings);
+    let losses = names
+        .iter()
+        .map(|name| (name.clone(), rules_lost(&before[name], &after[name])))
+        .filter(|(_, lost)| *lost > 0)
+        .collect();
     let changes = names
         .into_iter()
         .filter(|name| before[name] != after[name])
@@ -536,9 +602,30 @@ pub fn merge_settings(
         settings,
         ImportSummary {
             changes,
+            losses,
             changed: u64::from(before != after),
             unchanged: u64::from(before == after),
             ..ImportSummary::default()
         },
     ))
+}
+
+/// How many rules of a list or a table are gone, such as a sales ban that a new list does not repeat.
+fn rules_lost(before: &Value, after: &Value) -> u64 {
+    let lost = match before {
+        Value::Array(rules) => {
+            let is_kept = |rule| after.as_array().is_some_and(|now| now.contains(rule));
+            rules
+                .iter()
+                .filter(|rule| rule.is_object() && !is_kept(rule))
+                .count()
+        }
+        Value::Object(rules) => rules
+            .keys()
+            .filter(|name| after[name].is_null())
+            .filter(|name| !before[name].is_null())
+            .count(),
+        _ => 0,
+    };
+    lost as u64
 }

@@ -18,7 +18,8 @@ const SHOWN_CHARS_MAX: usize = 60;
 /// The most characters of a cell.
 pub(super) const TEXT_CHARS_MAX: usize = 200;
 /// What a variation takes from its product where it says nothing itself.
-const INHERITED: [&str; 8] = [
+const INHERITED: [&str; 9] = [
+    "active",
     "gift_card",
     "description",
     "department",
@@ -120,7 +121,7 @@ impl RowPatch {
 /// Turns rows into patches.
 pub(super) struct Translator {
     pub currency: Currency,
-    pub comma_is_decimal: bool,
+    pub delimiter: u8,
     pub map_pin: MapPin,
     /// What products hand down to their variations, by the name under which those refer to them.
     pub products: BTreeMap<String, CellTexts>,
@@ -135,6 +136,11 @@ impl Translator {
             let why = format!(
                 "the row has {has} cells and the header {wants}: is a comma missing, or not in quotes?"
             );
+            return Err(ImportProblem::of_row(row.line, why));
+        }
+        if row.swallows_rows(wants, self.delimiter) {
+            let why = "a quote is opened in this row and closed in a later one, so all rows up to there are left out: \
+                       close it, or remove it";
             return Err(ImportProblem::of_row(row.line, why));
         }
         let mut patch = RowPatch {
@@ -175,6 +181,7 @@ impl Translator {
         if is_picture
             || matches!(patch.get("row_type"), "variable" | "grouped")
             || patch.yes("archived")?
+            || is_inactive(patch.get("active"))
         {
             return Ok(None);
         }
@@ -182,14 +189,27 @@ impl Translator {
         Ok(Some(patch))
     }
 
+    /// Whether a row is a variation of a product that has not been read yet.
+    pub fn lacks_product(&self, header: &Header, row: &Row) -> bool {
+        let cell = |field| {
+            header
+                .place(field)
+                .and_then(|place| row.cells.get(place))
+                .map(|cell| cell_text(cell))
+        };
+        cell("row_type").is_some_and(|kind| kind.starts_with("variation"))
+            && cell("parent").is_some_and(|parent| !self.products.contains_key(&parent))
+    }
+
     /// What cannot be read stays as it is, and is refused with the rest of the row.
     fn spelled(&mut self, field: &str, column: &str, text: String) -> String {
+        let comma_is_decimal = self.delimiter != b',';
         match field {
             "price" | "local_price" | "price_per_kg" | "price_per_lb" | "deposit" | "floor" => {
-                plain_amount(&text, self.currency, self.comma_is_decimal).unwrap_or(text)
+                plain_amount(&text, self.currency, comma_is_decimal).unwrap_or(text)
             }
             "stock"
-                if !self.comma_is_decimal
+                if !comma_is_decimal
                     && !text.starts_with("0,")
                     && text.split(',').nth(1).is_some_and(|group| group.len() == 3) =>
             {
@@ -221,6 +241,14 @@ impl Translator {
         let product = ["parent", "group"]
             .iter()
             .find_map(|field| self.products.get(patch.get(field)));
+        // WooCommerce lists the attributes of every product, and most variations have theirs in their name.
+        let name = patch.get("description");
+        let has_own_name = product.is_none_or(|product| {
+            !name.is_empty() && product.get("description").is_none_or(|of| of != name)
+        });
+        if patch.has("row_type") && has_own_name {
+            patch.cells.remove("option");
+        }
         if let Some(product) = product.filter(|_| is_variation) {
             for field in INHERITED {
                 if let Some(text) = product.get(field).filter(|_| patch.get(field).is_empty()) {
@@ -243,6 +271,11 @@ impl Translator {
             );
         }
     }
+}
+
+fn is_inactive(status: &str) -> bool {
+    matches!(status.to_lowercase().as_str(), "archived" | "draft")
+        || (!status.is_empty() && yes_or_no(status) == Some(false))
 }
 
 /// Folds the fields that only other systems have into ours.

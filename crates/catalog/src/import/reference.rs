@@ -4,6 +4,7 @@ use money::{Currency, Money, Rate, Unit};
 
 use super::RowPatch;
 use super::selling::selling;
+use super::units::unit_named;
 use super::words::{nice, size, slug};
 use super::{ImportProblem, Problems, Seen, both};
 use crate::{
@@ -248,16 +249,12 @@ fn price(
     cells: &RowPatch,
     currency: Currency,
 ) -> Result<(&'static str, Money, Unit), ImportProblem> {
-    let unit = slug(cells.text("sold_by")?);
-    let stated = match unit.split('-').next().unwrap_or_default() {
+    let stated = match cells.text("sold_by")? {
         "" => None,
-        "each" | "ea" | "piece" | "pcs" | "unit" | "units" | "stück" | "stk" => Some(Unit::Each),
-        "kg" | "kilogram" => Some(Unit::Kilogram),
-        "lb" | "pound" => Some(Unit::Pound),
-        "m" | "metre" | "meter" => Some(Unit::Metre),
-        "l" | "litre" | "liter" => Some(Unit::Litre),
-        "h" | "hour" => Some(Unit::Hour),
-        _ => return Err(cells.problem("sold_by", "write each, kg, lb, m, l or h")),
+        text => match unit_named(text) {
+            Some((unit, 1)) => Some(unit),
+            _ => return Err(cells.problem("sold_by", "write each, kg, lb, m, l or h")),
+        },
     };
     let mut found = None;
     for (field, unit) in [

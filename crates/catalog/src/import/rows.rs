@@ -23,6 +23,26 @@ pub(super) struct Row {
     pub cells: Vec<Vec<u8>>,
 }
 
+impl Row {
+    /// Whether the lines of one of its cells are really rows of this many cells, with an amount among them. That
+    /// happens when an inch mark closes a quote that was left open.
+    pub fn swallows_rows(&self, cells: usize, delimiter: u8) -> bool {
+        let mut long = self
+            .cells
+            .iter()
+            .enumerate()
+            .filter(|(_, cell)| cell.contains(&b'\n'));
+        long.any(|(place, cell)| {
+            let lines = cell.split(|b| *b == b'\n');
+            let counts = Vec::from_iter(lines.map(|line| line.split(|b| *b == delimiter).count()));
+            let is_amount = |part: &[u8]| part.first().is_some_and(u8::is_ascii_digit) && !part.iter().any(u8::is_ascii_alphabetic);
+            matches!(&counts[..], [first, whole @ .., last]
+                if place + first == cells && *last == place + 1 && whole.iter().all(|count| *count == cells))
+                && cell.split(|b| [delimiter, b'\n'].contains(b)).any(is_amount)
+        })
+    }
+}
+
 /// A line without its end, or what was wrong with it.
 pub(super) struct Line {
     number: u64,

@@ -5,6 +5,7 @@ use std::io::{self, Read};
 
 use encoding_rs::{Decoder, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use money::Currency;
+use rust_decimal::Decimal;
 
 const CHUNK_BYTES: u64 = 16 * 1024;
 
@@ -128,7 +129,12 @@ pub(super) fn plain_amount(
         .fold(text.replace(currency.code(), ""), |text, sign| {
             text.replace(sign, "")
         });
+    // A whole amount may be written as `2,-`.
     let bare = bare.trim();
+    let bare = [",-", ".-", ",–", ".–"]
+        .iter()
+        .find_map(|end| bare.strip_suffix(end))
+        .unwrap_or(bare);
     let groups_by_comma =
         !"EUR CHF BRL PLN SEK NOK DKK CZK RON TRY RUB UAH".contains(currency.code());
     match bare.split_once(['.', ',']) {
@@ -142,7 +148,18 @@ pub(super) fn plain_amount(
                 _ => None,
             }
         }
-        _ => plain_number(bare),
+        _ => plain_number(bare).map(without_float_noise),
+    }
+}
+
+/// Programs that keep amounts in binary write 2.3 as `2.3000000000000003`.
+fn without_float_noise(number: String) -> String {
+    const DECIMALS_MEANT_MAX: u32 = 9;
+    match number.parse::<Decimal>() {
+        Ok(exact) if exact.scale() > DECIMALS_MEANT_MAX => {
+            exact.round_dp(DECIMALS_MEANT_MAX).normalize().to_string()
+        }
+        _ => number,
     }
 }
 
@@ -202,6 +219,10 @@ mod tests {
             ("CHF 1'299.50", "CHF", true, Some("1299.5")),
             ("₹1,23,456.00", "INR", false, Some("123456")),
             ("1.500", "JPY", true, Some("1500")),
+            ("1.299,- €", "EUR", true, None),
+            ("12,- €", "EUR", true, Some("12")),
+            ("2.3000000000000003", "USD", false, Some("2.3")),
+            ("4.349999999999999", "USD", false, Some("4.35")),
             ("1.500", "EUR", true, None),
             ("1,799", "EUR", false, None),
             ("£4.00", "USD", false, None),

@@ -5,7 +5,8 @@ pub(super) fn slug(text: &str) -> String {
     let words: Vec<String> = text
         .split(|c: char| !c.is_alphanumeric())
         .filter(|word| !word.is_empty())
-        .map(str::to_lowercase)
+        // A small İ has a dot that is no letter, and an id must give itself again.
+        .map(|word| word.to_lowercase().replace('\u{307}', ""))
         .collect();
     words.join("-")
 }
@@ -93,6 +94,7 @@ mod tests {
         );
         check("CHEF'S  SHOP", "chef-s-shop", "Chef's Shop");
         check("ÖL", "öl", "ÖL");
+        check("İçecek", "içecek", "İçecek");
         check(" - ", "", "-");
         check("", "", "");
         assert_eq!(size("1/2 GAL"), "1/2 gal");

@@ -4,7 +4,9 @@
 //! Only what the ledger's own rules do not check is checked here: their answers must not depend on the
 //! release.
 
-use catalog::{OfflineCards, Record, Settings, TenderRule, UnreceiptedReturns};
+use std::collections::BTreeMap;
+
+use catalog::{OfflineCards, Record, Reference, Settings, TenderRule, UnreceiptedReturns};
 use devices::{Picture, QR_BYTES_MAX};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
@@ -75,6 +77,49 @@ pub fn merged_settings(
         *logo = picture.to_base64();
     }
     catalog::merge_settings(old, named).map_err(|error| error.to_string())
+}
+
+/// What a file of promotions changes. It replaces all that the store has.
+pub fn promotions_replaced(
+    store: &ledger::StoreView<'_>,
+    text: &str,
+) -> Result<catalog::ImportSummary, ledger::TableError> {
+    const NAMED_MAX: usize = 20;
+    let by_id = |text: &str| {
+        let file = toml::from_str(text).or_else(|_| serde_json::from_str(text));
+        let file: serde_json::Value = file.unwrap_or_default();
+        let all = file["promotion"].as_array().into_iter().flatten();
+        BTreeMap::from_iter(all.map(|one| {
+            (
+                one["id"].as_str().unwrap_or_default().to_owned(),
+                one.clone(),
+            )
+        }))
+    };
+    let mut old = by_id(&store.promotions_at(store.version())?.unwrap_or_default());
+    let mut summary = catalog::ImportSummary::default();
+    for (id, new) in by_id(text) {
+        match old.remove(&id) {
+            None => summary.new += 1,
+            Some(old) if old == new => summary.unchanged += 1,
+            Some(_) => summary.changed += 1,
+        }
+    }
+    if !old.is_empty() {
+        summary
+            .losses
+            .insert("promotions".to_owned(), old.len() as u64);
+        let ids = Vec::from_iter(old.keys().take(NAMED_MAX).map(String::as_str)).join(", ");
+        let more = if old.len() > NAMED_MAX {
+            " and more"
+        } else {
+            ""
+        };
+        summary.notes.push(format!(
+            "A file of promotions replaces all earlier ones, and this one lacks {ids}{more}."
+        ));
+    }
+    Ok(summary)
 }
 
 /// What is wrong with settings.
@@ -167,7 +212,6 @@ pub fn to_publish(
     after: u64,
     store: &ledger::StoreView<'_>,
 ) -> Result<(ledger::Proposal, catalog::ImportSummary), ledger::TableError> {
-    use catalog::Reference;
     let mut summary = catalog::ImportSummary::default();
     let (settings, mut merger) = (store.settings(), catalog::Merger::new(store.taxes()?));
     let (mut records, mut left_out) = (Vec::new(), Vec::new());
@@ -181,6 +225,10 @@ pub fn to_publish(
                     summary.add(changes);
                     vec![Record::Settings(merged)]
                 })
+            }
+            Ok(Record::Promotions(text)) => {
+                summary.add(promotions_replaced(store, &text)?);
+                Ok(vec![Record::Promotions(text)])
             }
             Ok(record) => Ok(vec![record]),
             Err(error) => Err(format!(

@@ -1,6 +1,6 @@
 //! Who may decide on the store's lanes: a manager, by number and PIN.
 
-use catalog::{Employee, EmployeeId, Reference, Role};
+use catalog::{Employee, EmployeeId, Reference};
 use ledger::{StoreView, TableError, Tables};
 use sale::Pin;
 
@@ -35,9 +35,7 @@ impl<'a> Authority<'a> {
 
     /// Whether the store has a manager at all. One that has imported no employees has none.
     pub fn has_managers(&self) -> Result<bool, TableError> {
-        let employees = self.store.employees()?;
-        let manages = |person: &Employee| person.role == Role::Manager && !person.left;
-        Ok(employees.iter().any(manages))
+        Ok(self.store.employees()?.iter().any(Employee::manages))
     }
 
     /// Checks a manager's number and PIN; who it is, for the store's books.
@@ -53,11 +51,7 @@ impl<'a> Authority<'a> {
         let (number, pin) = given.ok_or(NoAuthority::Needed)?;
         let person = self.store.employee(&EmployeeId(number.to_owned()));
         match person {
-            Some(person)
-                if person.role == Role::Manager && !person.left && pin_check(&person, pin) =>
-            {
-                Ok(person.id.0)
-            }
+            Some(person) if person.manages() && pin_check(&person, pin) => Ok(person.id.0),
             _ => Err(NoAuthority::Wrong),
         }
     }

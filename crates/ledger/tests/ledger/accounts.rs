@@ -86,3 +86,27 @@ fn who_owes_more_than_the_settings_say_is_put_before_a_person() {
     ingest(&mut shop, &mut a, moved('a', "700", -50));
     assert_eq!(shop.exceptions(), expected);
 }
+
+#[test]
+fn a_debt_of_a_customer_who_was_erased_meanwhile_is_put_before_a_person() {
+    let (mut shop, mut a) = (Shop::with_lanes("a"), Journal::of('a'));
+    let event = Event::CustomerErased {
+        customer: "700".into(),
+        reason: "asked for it".to_owned(),
+        by: "101".into(),
+        at: at(),
+    };
+    ingest(
+        &mut shop,
+        &mut a,
+        Fact::Register {
+            event,
+            request: None,
+        },
+    );
+    ingest(&mut shop, &mut a, moved('a', "700", 500));
+    assert_eq!(
+        shop.exceptions(),
+        [(ExceptionKind::AccountErased, Some((lane('a'), 2)))]
+    );
+}

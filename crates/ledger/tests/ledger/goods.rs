@@ -265,3 +265,19 @@ fn stock_is_kept_by_lot_where_it_is_asked_for() {
     assert_eq!(view.lots(&"mil".into(), 10).unwrap(), [].into());
     assert_eq!(view.stock_milli(&"milk".into()).unwrap(), 1000);
 }
+
+#[test]
+fn a_piece_that_comes_back_without_a_receipt_is_there_once() {
+    let (mut shop, mut a) = (Shop::with_lanes("a"), Journal::of('a'));
+    let mut back = given(1, DAY, document(), 100);
+    back.lines[0].detail.marks.serial = Some("u1".to_owned());
+    let piece = sale::Scarce::Serial {
+        item: "milk".into(),
+        serial: "U1".to_owned(),
+    };
+    let is_back = |shop: &Shop| sale::StoreQueries::is_back(&shop.view(), &piece);
+    assert!(!is_back(&shop));
+    ingest(&mut shop, vec![a.write(completed(back))]);
+    assert!(is_back(&shop));
+    assert_eq!(shop.view().supply(&piece).unwrap(), 1);
+}

@@ -264,3 +264,36 @@ fn held_back_settings_in_another_currency_are_refused_and_stay_to_be_decided() {
     assert_eq!(shop.view().open_exceptions().unwrap(), 1);
     assert_eq!(shop.view().held_back(1).unwrap().len(), 1);
 }
+
+/// Without a manager, anybody could make changes.
+#[test]
+fn the_last_manager_stays_until_there_is_another() {
+    let person = |id, role| {
+        Record::Employee(catalog::Employee {
+            role,
+            ..crate::shop::employee(id)
+        })
+    };
+    let (manager, cashier) = (catalog::Role::Manager, catalog::Role::Cashier);
+    let managers = |shop: &Shop| {
+        let all = shop.view().employees().unwrap().into_iter();
+        Vec::from_iter(all.filter(catalog::Employee::manages).map(|one| one.id.0))
+    };
+    let mut shop = Shop::with_lanes("a");
+    shop.change(vec![person("1", manager)]);
+    let import = Proposal::Reference {
+        author: "1".to_owned(),
+        at_ms: 0,
+        records: vec![person("1", cashier)],
+    };
+    assert!(matches!(shop.apply(&import), Outcome::Refused { .. }));
+    shop.apply(&publication(1, 0, vec![person("1", cashier)]));
+    assert_eq!(managers(&shop), ["1"]);
+    assert_eq!(shop.exceptions(), [(ExceptionKind::NotPublished, None)]);
+    shop.apply(&publication(
+        2,
+        1,
+        vec![person("1", cashier), person("2", manager)],
+    ));
+    assert_eq!(managers(&shop), ["2"]);
+}

@@ -92,7 +92,7 @@ fn this_history_gives_this_state() {
     for command in history() {
         shop.apply(&command);
     }
-    expect!["c133f1bf8af36f4b63d4b8314e7aa9cf1fee6ece853a3628dc245df18ced80e5"]
+    expect!["960613137dce8a22930cc7061021b2c828496c018f5985a0938d8bfb735dc102"]
         .assert_eq(&stored_hash(&shop.tables).unwrap().to_string());
 }
 

@@ -8,7 +8,7 @@ use sale::{
 
 use crate::offline::approval;
 use crate::samples::full_cart;
-use crate::shop::{Journal, Shop, at, lane, usd};
+use crate::shop::{DAY, Journal, Shop, at, completed, lane, receipt, usd};
 
 /// Lane `a` has the sale first.
 struct Sale {
@@ -267,4 +267,67 @@ fn a_stray_charge_stays_before_a_person_until_it_is_reversed() {
         takes_published: false,
     });
     assert_eq!(sale.reverses(approved("back")), None);
+}
+
+#[test]
+fn a_sale_that_is_finished_twice_accuses_no_customer() {
+    let (amount, number) = (usd(500), "7".to_owned());
+    let paid = vec![
+        Tender::GiftCard {
+            number: number.clone(),
+            amount,
+            left: usd(0),
+        },
+        Tender::Voucher {
+            number: number.clone(),
+            face: amount,
+            amount,
+        },
+    ];
+    let mut sale = Sale {
+        shop: Shop::with_lanes("abc"),
+        journals: ['a', 'b', 'c'].map(Journal::of),
+    };
+    let finish = |sale: &mut Sale, lane: usize, receipt| {
+        let entries = vec![sale.journals[lane].write(completed(receipt))];
+        sale.shop.apply(&Proposal::Ingest { entries });
+    };
+    let mut loaded = receipt(
+        sale::CartId {
+            lane: lane('c'),
+            number: 99,
+        },
+        DAY,
+        &[("card", 1000, 500)],
+    );
+    loaded.lines[0].detail.gift_card = Some(number);
+    finish(&mut sale, 2, loaded);
+    let (mut open, from) = (
+        cart(1, ""),
+        TakenFrom {
+            lane: lane('a'),
+            number: 1,
+            steps: 1,
+            has_card: false,
+        },
+    );
+    open.tenders.clone_from(&paid);
+    let slip = cart(0, "").handover();
+    sale.write(
+        1,
+        Event::Resumed {
+            slip,
+            open,
+            from: Some(from),
+            by: "101".into(),
+            at: at(),
+        },
+    );
+    for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
+        let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);
+        (one.id, one.tenders) = (id.to_owned(), paid.clone());
+        finish(&mut sale, lane, one);
+    }
+    let kinds = Vec::from_iter(sale.open().into_iter().map(|(kind, _)| kind));
+    assert_eq!(kinds, [ExceptionKind::FinishedTwice]);
 }

@@ -30,6 +30,9 @@ impl Reader<'_> {
     }
 
     pub(super) fn selector(&mut self, keys: &mut Keys<'_>, everything: Everything) -> Selector {
+        let has_empty_list = ["items", "departments", "brands"]
+            .iter()
+            .any(|key| keys.has_empty_list(key));
         let mut selector = Selector {
             items: self.names(keys, "items", ItemId),
             departments: self.names(keys, "departments", DepartmentId),
@@ -74,6 +77,10 @@ impl Reader<'_> {
             }
         }
         if selector.is_empty() && everything == Everything::IfNothingElse {
+            if has_empty_list {
+                let hint = "name some, or leave the list out to mean everything";
+                self.problem(keys.at, "the list of goods is empty", hint);
+            }
             selector.everything = true;
         }
         selector

@@ -83,7 +83,9 @@ impl Reader<'_> {
                 .and_then(|node| reader.text(node, key, ID_CHARS_MAX))
         };
         promotion.coupon = code(self, "coupon");
-        promotion.tender = code(self, "tender");
+        // As a sale is quoted: `Store Card` is `store-card`.
+        promotion.tender =
+            code(self, "tender").map(|name| name.trim().to_lowercase().replace([' ', '_'], "-"));
         promotion.group = code(self, "group");
         promotion.phase = self.word(keys, "phase", PHASES);
         let priority = keys.take("priority");

@@ -320,6 +320,12 @@ impl<'v> Keys<'v> {
         self.left.remove(key).map(|(_, node)| node)
     }
 
+    pub fn has_empty_list(&self, key: &str) -> bool {
+        self.left
+            .get(key)
+            .is_some_and(|(_, node)| matches!(&node.value, Value::List(list) if list.is_empty()))
+    }
+
     /// Every unread key, for tables whose keys are names. Marks them as read.
     pub fn rest(&mut self) -> Vec<(&'v str, &'v Node)> {
         let left = std::mem::take(&mut self.left);
@@ -394,7 +400,7 @@ fn nearest(key: &str, known: &[&'static str]) -> Option<&'static str> {
 }
 
 /// How many letters must change to make one word the other (Levenshtein).
-fn distance(a: &str, b: &str) -> usize {
+pub(crate) fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();
     for (i, letter) in a.chars().take(64).enumerate() {

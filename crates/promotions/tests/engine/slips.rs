@@ -80,3 +80,28 @@ fn r8_slips_get_the_right_advice() {
     told("points = 1; zone = 'EST'", &["no summer time"]);
     told("total_percent_off = 0.2", &["less than 1%"]);
 }
+
+#[test]
+fn what_would_silently_mean_something_else_is_told() {
+    told(
+        "total_percent_off = 10; items = []",
+        &["the list of goods is empty"],
+    );
+    told(
+        "total_percent_off = 2; tender = 'Credit Card'",
+        &["did you mean 'card'"],
+    );
+    told(
+        "total_percent_off = 2; tender = 'giftcard'",
+        &["did you mean 'gift-card'"],
+    );
+    told("total_percent_off = 2; tender = 'Cash'", &[]);
+    told(
+        "total_percent_off = 2; funded_by = 'manufactuer'",
+        &["did you mean 'manufacturer'"],
+    );
+    told(
+        "items = ['lager']; steps = [{ units = 3, percent_off = 20 }, { units = 5, percent_off = 10 }]",
+        &["gets 10% off instead of 20%"],
+    );
+}

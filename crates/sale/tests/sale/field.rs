@@ -148,6 +148,25 @@ fn restricted_tenders_do_not_pay_for_the_same_goods_twice() {
 }
 
 #[test]
+fn a_kit_does_not_hide_goods_that_a_tender_may_not_pay_for() {
+    let mut lane = lane_with("tenders.voucher.except.departments = ['Wine']");
+    lane.all("age 21 / scan wine-kit / scan yogurt");
+    refused(&mut lane, "with voucher V-1 1.50", "left: 1.00");
+}
+
+#[test]
+fn a_number_is_the_same_in_small_letters() {
+    let mut lane = lane_with("");
+    paid(&mut lane, "scan yogurt / with voucher ab12 1");
+    paid(&mut lane, "sell card-25 no g-1 / cash");
+    lane.all("scan yogurt");
+    refused(&mut lane, "with voucher AB12 1", "VoucherUsed");
+    paid(&mut lane, "with gift-card G-1");
+    lane.all("sell phone no sn1");
+    refused(&mut lane, "sell phone no SN1", "SerialTwice");
+}
+
+#[test]
 fn c1_goods_are_not_sold_in_banned_hours() {
     let mut lane = lane_with(
         "[[not_sold]]\ngoods.departments = ['wine']\ndays = ['sun']\nuntil = '12:00'\n\

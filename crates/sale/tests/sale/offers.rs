@@ -158,6 +158,18 @@ fn r9_printed_coupons_cannot_be_guessed_and_expire() {
     for guess in ["B", "B:3-000001", "B:3-000001-AAAAAAAA"] {
         refused(lane, guess, "no record");
     }
+    // Whichever is scanned first, and however it is typed.
+    lane.all(&format!(
+        "scan book x 3 / scan {} / return 3-000001 1 x 1",
+        codes[2].to_lowercase()
+    ));
+    assert!(
+        lane.submit("cash")
+            .unwrap_err()
+            .to_string()
+            .contains("were returned")
+    );
+    lane.all("void sale");
     pays(lane, "return 3-000001 1 x 1", -1000);
     refused(lane, &codes[2], "were returned");
     lane.now.unix_ms += 14 * DAY_MS;

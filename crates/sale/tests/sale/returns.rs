@@ -81,6 +81,37 @@ fn nothing_comes_back_twice() {
 }
 
 #[test]
+fn a_voided_return_line_does_not_hide_what_another_lane_took_back() {
+    let back = "return 3-000002 1";
+    let mut lane = Lane::after(&format!(
+        "{SOLD} / scan book x 10 / cash / {back} x 9 / {back} x 1 / void 1 / {back} x 9"
+    ));
+    let sold = lane.shared.receipts.get_mut("3-000002").unwrap();
+    sold.returned_milli.insert(1, 9_000);
+    let refusal = lane.submit("cash").unwrap_err().to_string();
+    assert!(
+        refusal.contains("1 of it can still be returned"),
+        "{refusal}"
+    );
+}
+
+#[test]
+fn a_piece_that_came_back_without_its_receipt_is_not_refunded_again() {
+    let sold = "in 103 1111 / sell phone no S1 / cash";
+    let mut lane = Lane::after(&format!("{sold} / return 3-000001 1 no s1"));
+    lane.shared.pieces_back.insert("S1".to_owned());
+    assert!(matches!(
+        lane.submit("cash"),
+        Err(sale::Refusal::AlreadyReturned { .. })
+    ));
+    lane.all("void sale");
+    assert!(matches!(
+        lane.submit("return 3-000001 1 no S1"),
+        Err(sale::Refusal::AlreadyReturned { .. })
+    ));
+}
+
+#[test]
 fn what_another_lane_took_back_meanwhile_is_not_paid_for() {
     let check = |meanwhile: u32, milli: i64, expected: Option<&str>| {
         for pay in ["cash", "with credit -"] {

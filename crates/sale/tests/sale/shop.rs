@@ -347,6 +347,8 @@ pub struct Known {
     pub unanswered: BTreeSet<String>,
     /// What head office keeps for whichever sale is open, by receipt and line.
     pub kept_milli: BTreeMap<(String, u32), i64>,
+    /// Serial numbers that another lane has taken back.
+    pub pieces_back: BTreeSet<String>,
 }
 
 impl Known {
@@ -444,6 +446,10 @@ impl Known {
 }
 
 impl StoreQueries for Known {
+    fn is_back(&self, piece: &sale::Scarce) -> bool {
+        matches!(piece, sale::Scarce::Serial { serial, .. } if self.pieces_back.contains(serial))
+    }
+
     fn doubts_date(&self) -> bool {
         self.doubts_date
     }

@@ -23,7 +23,7 @@ use serde_json::{Value, json};
 use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
 
 use super::preview::Preview;
-use crate::commands::import::{confirm, content, describe, kind_by_name, read_map};
+use crate::commands::import::{confirm, content, describe, kind_of, read_map};
 use crate::production::SystemRandom;
 use crate::report::{Exit, Report};
 
@@ -203,7 +203,7 @@ fn read_file(
 ) -> anyhow::Result<(Vec<Record>, ImportReport)> {
     let bytes = content(file)?;
     let source = ImportSource {
-        kind: args.kind.clone().or_else(|| kind_by_name(file)),
+        kind: args.kind.clone().or_else(|| kind_of(file)),
         author: args.author.clone(),
         bytes: bytes.into(),
         map: read_map(args.map.as_deref())?,

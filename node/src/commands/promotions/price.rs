@@ -270,6 +270,9 @@ fn basket(
     for ((id, text), number) in of_items(path, "basket", "quantity")?.into_iter().zip(1..) {
         let found = items.get(&id);
         let found = found.with_context(|| format!("the item '{id}' is not in the catalog"))?;
+        if found.selling.gift_card {
+            bail!("the item '{id}' is a gift card, which takes part in no promotion: leave it out");
+        }
         let quantity = Quantity::parse(&text, found.sold_by)?;
         let mut line = line_of(number, found, quantity);
         let tax = taxes.get(&found.tax);

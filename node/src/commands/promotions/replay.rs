@@ -127,7 +127,9 @@ impl<'b> Replay<'b> {
     fn price(&mut self, past: &Past, items: &BTreeMap<ItemId, Item>, at: Instant) {
         let lines = past.lines.iter().zip(1_u32..);
         let lines = lines.filter_map(|((item, quantity), number)| {
-            Some(line_of(number, items.get(item)?, *quantity))
+            // A gift card takes part in no promotion.
+            let item = items.get(item).filter(|item| !item.selling.gift_card)?;
+            Some(line_of(number, item, *quantity))
         });
         let mut basket = Basket::new(self.currency, lines.collect());
         let household = past.household.clone();

@@ -3,11 +3,13 @@
 use super::{Merger, RowPatch, Store};
 use crate::import::hash;
 use crate::import::reference::is_item_number;
-use crate::{EmbeddedLayout, Gtin, ItemCode, Record};
+use crate::scan::isbn_10;
+use crate::{EmbeddedLayout, Embeds, Gtin, ItemCode, Record};
 
 impl Merger {
     /// Rewrites the barcodes of a row as the codes that a scanner will send.
     pub(super) fn read_barcodes(&mut self, patch: &mut RowPatch, store: Store<'_>) {
+        let written = Vec::from_iter(patch.get("gtin").split(';').flat_map(barcodes_in));
         // Lightspeed X has the barcode as the SKU, and Lightspeed R prints its own id on labels.
         let own = ["item_id", "other_id"]
             .map(|field| patch.get(field))
@@ -19,29 +21,37 @@ impl Merger {
                     .and_then(|store| store.item(&patch.get("item_id").into()))
                     .is_none()
         });
-        let texts = patch
-            .get("gtin")
-            .split(';')
-            .map(str::trim)
-            .chain(own)
-            .filter(|text| !text.is_empty());
+        let texts = written.iter().map(String::as_str).chain(own);
         let system_id = patch.get("other_id");
         let running = system_id
             .parse::<u64>()
             .ok()
             .filter(|id| id / 1_000_000_000 == 210 && patch.has("gtin"));
         let texts = texts.filter(|text| running.is_none() || *text != system_id);
-        let mut codes: Vec<String> = texts
-            .map(|text| self.barcode(text, patch.row, store))
-            .collect();
+        let (mut codes, mut is_weighed) = (Vec::new(), false);
+        for text in texts {
+            let code = self.barcode(text, patch.row);
+            codes.push(match label_of(text, &code, store) {
+                Some((item, embeds)) => {
+                    self.note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
+                    is_weighed |= embeds == Embeds::Weight;
+                    format!("e:{item}")
+                }
+                None => code,
+            });
+        }
         // That id is a running number, to which the label adds a check digit.
         codes.extend(running.map(|id| format!("{id}{}", Gtin::check_digit(id))));
-        if !codes.is_empty() {
+        if !codes.is_empty() || patch.has("gtin") {
             patch.set("gtin", codes.join(";"));
+        }
+        let units = ["sold_by", "weighed", "price_per_kg", "price_per_lb"];
+        if is_weighed && units.iter().all(|field| patch.get(field).is_empty()) {
+            patch.set("weighed", "yes");
         }
     }
 
-    fn barcode(&mut self, text: &str, line: u64, store: Store<'_>) -> String {
+    fn barcode(&mut self, text: &str, line: u64) -> String {
         let digits = text
             .parse::<u64>()
             .ok()
@@ -51,7 +61,11 @@ impl Merger {
         let completed = digits
             .filter(|digits| *digits < 100_000_000_000 && text.len() != 12)
             .map(|digits| format!("{digits:012}{}", Gtin::check_digit(digits)));
-        let code = match (Gtin::parse(&padded), completed) {
+        // One in eleven UPCs that lack their first and their last digit looks like an old ISBN.
+        if let Some((isbn, upc)) = isbn_10(text).zip(completed.as_ref()) {
+            return format!("{isbn};{upc};i:{text}");
+        }
+        match (Gtin::parse(&padded), completed) {
             // One in ten ends in a right check digit by chance.
             (Ok(_), Some(completed)) if self.lacks_check_digits || text.len() == 11 => {
                 format!("{padded};{completed}")
@@ -63,40 +77,19 @@ impl Merger {
                 format!("{completed};i:{text}")
             }
             (Err(_), None) if ItemCode::parse_plu(text).is_ok() || !is_item_number(text) => {
-                return text.to_owned();
+                text.to_owned()
+            }
+            (Err(_), None) if text.len() == 12 && digits.is_some() => {
+                self.note(line, "The barcode is no valid UPC and is read as an EAN without its check digit: check it for a typing error");
+                format!(
+                    "{text}{};i:{text}",
+                    Gtin::check_digit(digits.unwrap_or_default())
+                )
             }
             (Err(_), None) => {
                 self.note(line, "The barcode is no valid GTIN and scans only exactly as written: check it for a typing error");
                 format!("i:{text}")
             }
-        };
-        // Weighed goods are often kept under their label with a value of zero.
-        // In North America twelve digits are a whole UPC, even with a zero for its check digit.
-        let is_upc = text.len() == 12
-            && store.is_some_and(|store| matches!(store.settings().currency.code(), "USD" | "CAD"));
-        let whole = if is_upc {
-            format!("0{text}")
-        } else {
-            code.replace("i:", "")
-        };
-        let twelve = whole
-            .get(..EmbeddedLayout::DIGITS)
-            .filter(|_| digits.is_some() && text.len() < 14);
-        let label = twelve
-            .filter(|twelve| twelve.ends_with("0000"))
-            .and_then(|twelve| {
-                store?
-                    .settings()
-                    .embedded_codes
-                    .iter()
-                    .find_map(|layout| layout.split(twelve))
-            });
-        match label.filter(|parts| parts.value == 0) {
-            Some(parts) => {
-                self.note(line, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
-                format!("e:{}", parts.item)
-            }
-            None => code,
         }
     }
 
@@ -166,6 +159,47 @@ impl Merger {
             }
         })
     }
+}
+
+/// The barcodes in a cell, without the dashes, spaces and placeholders that people and spreadsheets add.
+fn barcodes_in(cell: &str) -> Vec<String> {
+    let text = cell.trim();
+    let is_digits = |text: &&str| text.bytes().all(|b| b.is_ascii_digit());
+    let text = text.strip_suffix(".0").filter(is_digits).unwrap_or(text);
+    let word = text.trim_matches(['0', '-']).to_lowercase();
+    if matches!(word.as_str(), "" | "n/a" | "na" | "none" | "null") {
+        return Vec::new();
+    }
+    let parts = || text.split([',', ' ', '|']).filter(|part| !part.is_empty());
+    if parts().all(|part| Gtin::parse(part).is_ok()) {
+        return parts().map(str::to_owned).collect();
+    }
+    let joined = text.replace(['-', ' '], "");
+    let is_isbn = joined != text || !is_digits(&text);
+    vec![match isbn_10(&joined) {
+        Some(isbn) if is_isbn => format!("{:013}", isbn.0),
+        _ if joined.len() >= 12 && Gtin::parse(&joined).is_ok() => joined,
+        _ => text.to_owned(),
+    }]
+}
+
+/// The item's number on a scale's labels and what they hold: weighed goods are often kept under their label with a
+/// value of zero. `code` is what was made of `text`.
+fn label_of(text: &str, code: &str, store: Store<'_>) -> Option<(u32, Embeds)> {
+    let settings = store.filter(|_| (9..14).contains(&text.len()))?.settings();
+    text.parse::<u64>().ok()?;
+    // In North America twelve digits are a whole UPC, even with a zero for its check digit.
+    let whole = match text.len() == 12 && matches!(settings.currency.code(), "USD" | "CAD") {
+        true => format!("0{text}"),
+        false => code.replace("i:", ""),
+    };
+    let twelve = whole
+        .get(..EmbeddedLayout::DIGITS)
+        .filter(|twelve| twelve.ends_with("0000"))?;
+    let mut layouts = settings.embedded_codes.iter();
+    let (parts, embeds) =
+        layouts.find_map(|layout| Some((layout.split(twelve)?, layout.embeds)))?;
+    (parts.value == 0).then_some((parts.item, embeds))
 }
 
 /// What a scan of this text is looked up as: exactly, then as a GTIN or PLU.

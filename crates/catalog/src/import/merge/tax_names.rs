@@ -2,11 +2,12 @@
 
 use money::Rate;
 
-use super::{Merger, RowPatch};
+use super::{Merger, Problems, RowPatch};
 use crate::import::reference::NO_TAX;
+use crate::import::taxes;
 use crate::import::text::plain_number;
 use crate::import::words::slug;
-use crate::{ImportProblem, Item, TaxCategory, TaxId};
+use crate::{ImportProblem, Item, Record, TaxCategory, TaxId};
 
 const NONE: [&str; 10] = [
     "",
@@ -23,6 +24,49 @@ const NONE: [&str; 10] = [
 const STANDARD: &str = "standard";
 
 impl Merger {
+    /// A row of a file of taxes.
+    pub(super) fn tax(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
+        if !patch.has("included") && self.includes_tax(patch) {
+            patch.set("included", "yes");
+            self.note(
+                patch.row,
+                "New taxes are taken to be included in prices; a column included can say otherwise",
+            );
+        }
+        let records = taxes::tax(patch, patch.currency, &mut self.seen)?;
+        let is_tiny = |rate: Rate| Rate::ZERO < rate && rate < Rate::from_percent(1);
+        if matches!(&records[..], [Record::Tax(tax)] if is_tiny(tax.rate)) {
+            self.note(
+                patch.row,
+                "The rate is below 1%: for 19%, write 19 and not 0.19",
+            );
+        }
+        Ok(records)
+    }
+
+    /// The sum of the taxes in `GST (5%);Liquor tax`, if each has a rate or is one of the store's.
+    fn rate_of(&self, text: &str) -> Option<Rate> {
+        // Odoo puts a comma between two taxes.
+        let text = text.replace("%,", "%;").replace("%),", "%);");
+        if !text.contains(';') {
+            return rate_in(&text);
+        }
+        let millionths = text.split(';').map(|part| {
+            let named = || self.named(&slug(part)).map(|tax| tax.rate);
+            Some(rate_in(part.trim()).or_else(named)?.millionths())
+        });
+        of_millionths(millionths.sum::<Option<_>>()?)
+    }
+
+    /// The category with this id, or else with this name.
+    fn named(&self, name: &str) -> Option<&TaxCategory> {
+        let by_name = || self.taxes.iter().find(|tax| slug(&tax.name) == name);
+        self.taxes
+            .iter()
+            .find(|tax| tax.id.0 == name)
+            .or_else(by_name)
+    }
+
     /// Puts a category's id into the row; answers with the category if it is new.
     pub(super) fn name_tax(
         &mut self,
@@ -34,18 +78,20 @@ impl Merger {
             return Ok(None);
         }
         let text = patch.text("tax")?.to_owned();
-        let (name, rate) = (slug(&text), rate_in(&text));
-        let named = self.taxes.iter().find(|tax| tax.id.0 == name).or_else(|| {
-            self.taxes
-                .iter()
-                .find(|tax| slug(&tax.name) == name && rate.is_none())
-        });
+        if text.is_empty() && old.is_none() && self.usual_tax.is_some() {
+            self.note(patch.row, "No tax is given: new items are sold without tax");
+        }
+        let (name, rate) = (name_in(patch)?, self.rate_of(&text));
+        let named = self
+            .named(&name)
+            .filter(|tax| tax.id.0 == name || rate.is_none());
+        let included = included_in(&name);
         let kept = old.map(|old| old.tax.0.clone()).filter(|tax| tax != NO_TAX);
         // Several categories may have one rate: an item keeps its own, and otherwise gets the plainest.
         let same_rate = self
             .taxes
             .iter()
-            .filter(|tax| Some(tax.rate) == rate)
+            .filter(|tax| Some(tax.rate) == rate && included.is_none_or(|is| is == tax.included))
             .max_by_key(|tax| {
                 (
                     Some(&tax.id.0) == kept.as_ref(),
@@ -69,7 +115,7 @@ impl Merger {
         let new = match rate {
             _ if is_known => None,
             Some(rate) => {
-                let included = self.includes_tax(patch);
+                let included = included.unwrap_or_else(|| self.includes_tax(patch));
                 Some(TaxCategory {
                     id: TaxId(id.clone()),
                     name: text.replace(';', " + "),
@@ -96,8 +142,8 @@ impl Merger {
     fn assume_tax(&mut self, patch: &mut RowPatch) {
         let usual = self.usual_tax.clone().filter(|_| patch.is_foreign);
         let note = usual.as_ref().map_or(
-            "The file has no tax column: new items are sold without tax".to_owned(),
-            |id| format!("The file has no tax column: new items get the tax {id}"),
+            "No tax is given: new items are sold without tax".to_owned(),
+            |id| format!("No tax is given: new items get the tax {id}"),
         );
         self.note(patch.row, &note);
         patch.set("tax", usual.unwrap_or_default());
@@ -112,6 +158,27 @@ impl Merger {
     }
 }
 
+/// The name of a row's tax, as an id. A small number with decimals is refused: 0.07 may be 7% or 0.07%.
+fn name_in(patch: &RowPatch) -> Result<String, ImportProblem> {
+    let text = patch.get("tax");
+    match plain_number(text) {
+        Some(zero) if zero == "0" => Ok(zero),
+        Some(number) if number.contains('.') && rate_in(text).is_none() => {
+            Err(patch.problem("tax", "write the rate with its percent sign, such as 7%"))
+        }
+        _ => Ok(slug(text)),
+    }
+}
+
+/// Whether a tax is part of the price, where a name such as `19-excl` says so.
+fn included_in(name: &str) -> Option<bool> {
+    name.split('-').find_map(|word| match word {
+        "inc" | "incl" | "included" | "inclusive" | "inkl" => Some(true),
+        "exc" | "excl" | "excluded" | "exclusive" | "exkl" | "zzgl" => Some(false),
+        _ => None,
+    })
+}
+
 /// A store's standard tax, or its only one.
 pub(super) fn usual_tax(taxes: &[TaxCategory]) -> Option<String> {
     let mut levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
@@ -120,7 +187,7 @@ pub(super) fn usual_tax(taxes: &[TaxCategory]) -> Option<String> {
     standard.or(only).map(|tax| tax.id.0.clone())
 }
 
-/// The sum of the percentages in `GST (5%);PST (7%)`. A bare number is one from 4 up: 1 may be a class, and 0.2 a fifth.
+/// The sum of the percentages in `GST 5% + PST 7%`. A bare number is one from 4 up: 1 may be a class, and 0.2 a fifth.
 fn rate_in(text: &str) -> Option<Rate> {
     let percent = |number: &str| Rate::parse_percent(&plain_number(number)?).ok();
     let Some((rates, _)) = text.rsplit_once('%') else {
@@ -134,5 +201,9 @@ fn rate_in(text: &str) -> Option<Rate> {
     let sum: i64 = numbers
         .map(|number| Some(percent(number?.trim_start_matches(','))?.millionths()))
         .sum::<Option<_>>()?;
-    percent(&format!("{}.{:04}", sum / 10_000, sum % 10_000))
+    of_millionths(sum)
+}
+
+fn of_millionths(rate: i64) -> Option<Rate> {
+    Rate::parse_percent(&format!("{}.{:04}", rate / 10_000, rate % 10_000)).ok()
 }
