@@ -178,6 +178,17 @@ fn odd_codes_scan_and_overlaps_are_told() {
         ] {
             assert!(notes.contains(words), "{words}: {notes}");
         }
+        let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
+        import(&lane, "square.csv", &scone(""), &[]);
+        let notes = import(&lane, "square.csv", &scone("SC"), &[])["summary"]["notes"].to_string();
+        assert!(notes.contains("SC may be item TOK"), "{notes}");
+        let demoted = import(
+            &lane,
+            "people.csv",
+            "employee_id,role\n101,cashier",
+            &["--dry-run"],
+        );
+        assert!(demoted.to_string().contains("no manager left"), "{demoted}");
         let map = here.path().join("map.toml");
         let mapped = || {
             import(
@@ -259,7 +270,7 @@ const SIBLINGS: &[(&str, &str, &str)] = &[
     // Units: a label with a weight means goods by weight, here the pound.
     ("SKU,Name,Barcode,Price,Tax\nG1,Gouda,2300077000001,10,none", "2300077004542", "10.01"),
     ("SKU,Name,Barcode,Price,Tax,Unit\nG2,Brie,2300078000000,10,none,each", "2300078004541", ""),
-    ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,0.025,none,g", "2300079002003", "5.00"),
+    ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,1.29,none,100 g", "G3", ""),
     ("SKU,Name,Price,Tax,Unit,Stock\nG4,Water,\"2,-\",none,Flasche,n/a", "G4", "2.00"),
     // Taxes.
     ("tax_id,name,rate\nliquor,Liquor Tax,5", "A", "3.00"),
@@ -268,14 +279,14 @@ const SIBLINGS: &[(&str, &str, &str)] = &[
     ("SKU,Name,Price,Tax,PST\nT3,Hat,10,5%,7%", "T3", ""),
     ("default_code,name,list_price,taxes_id/name\nT4,Rum,10,Tax 10%\n,,,Eco 2%", "T4", "11.20"),
     ("SKU,Name,Price,Tax\nT5,Map,10,10% incl.", "T5", "10.00"),
+    ("SKU,Name,Price,Tax\nT8,Ink,10,3% incl.\nT9,Pad,10,3%", "T9", "10.30"),
+    ("SKU,Name,Price,Tax\nT10,Pin,10,10%\n,,,7%", "T10", "11.00"),
+    ("SKU,Name,Price,Notes\nW1,Shoe,10,\"Sizes\n38, 40, 42, 44\"", "W1", "11.00"),
     ("SKU,Name,Price,Tax\nT6,Egg,10,0.00", "T6", "10.00"),
     ("ID,Type,SKU,Name,Tax class,Regular price,Parent\n2,variation,T7,Cap,parent,10,cap\n1,variable,cap,Cap,liquor,,", "T7", "10.50"),
     // Rows.
     ("Handle,Title,Variant SKU,Variant Price\nbowl-1,Bowl,,10\nbowl-2,Bowl,,20", "bowl-2", "22.00"),
     ("Handle,Title,Variant SKU,Variant Price,Status\nold,Old,O1,10,archived\nold,,O2,10,", "O2", ""),
-    ("Token,Item Name,SKU,Price\nTOK,Scone,,10", "TOK", "11.00"),
-    ("Token,Item Name,SKU,Price\nTOK,Scone,SC,20", "TOK", "22.00"),
-    ("Token,Item Name,SKU,Price\nTOK,Big scone,SC,30", "SC", "33.00"),
     ("Item,Description,Price\nA-100,Widget,10", "A-100", "11.00"),
     ("SKU,Name,Price\nQ1,\"Pipe,1.00\nQ2,Bolt,2.00\nQ3,Nail 3\",3.00", "Q1", ""),
 ];

@@ -307,3 +307,41 @@ fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
         );
     });
 }
+
+#[test]
+fn points_go_back_with_goods_that_another_store_refunds() {
+    runtime().block_on(async {
+        let store = Store::start(1, true).await;
+        let other = store.branch().await;
+        let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+        let file = store.folder.path().join("customers.csv");
+        std::fs::write(&file, "customer_id,name\n900,Grace\n").expect("a file");
+        assert_eq!(office(&store, &["publish", text(&file)]).0, 0);
+        for lane in [home, branch] {
+            lane.sign_in().await;
+            lane.wait("it has the customer", |status| status.hq.published == 1)
+                .await;
+        }
+        let sale = format!("scan {} x 20 / customer 900 / cash", plain_items(1)[0]);
+        let sold = receipt(does(home, &sale).await.expect("it is sold"));
+        assert!(sold.totals.points_total() > 0);
+        wait_shipped(home).await;
+        does_at_last(branch, &format!("return {} 1", sold.code())).await;
+        branch.done(CASH).await;
+        let started = Instant::now();
+        for lane in [home, branch] {
+            loop {
+                let told = lane
+                    .client
+                    .json("/v1/customers/900")
+                    .await
+                    .expect("the customer");
+                if told["points"] == 0 {
+                    break;
+                }
+                assert!(started.elapsed() < LIMIT, "{told}");
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        }
+    });
+}

@@ -321,21 +321,14 @@ impl<R: Read> Import<R> {
                 );
             }
             // Odoo gives each further tax of a product a row of its own.
-            let (fields, tax) = (&self.header.fields, self.header.place("tax"));
-            let is_only_tax = |more: &Row| {
-                let mut filled = (0..)
-                    .zip(fields)
-                    .zip(&more.cells)
-                    .filter(|((_, field), cell)| field.is_some() && !cell.is_empty());
-                filled
-                    .next()
-                    .is_some_and(|((place, _), _)| Some(place) == tax)
-                    && filled.next().is_none()
-            };
-            while let Some(tax) = tax.filter(|tax| *tax < row.cells.len())
+            let tax = self
+                .header
+                .odoo_taxes()
+                .filter(|tax| row.cells.get(*tax).is_some_and(|cell| !cell.is_empty()));
+            while let Some(tax) = tax
                 && let Some(Ok(more)) = self
                     .rows
-                    .next_if(|more| more.as_ref().is_ok_and(is_only_tax))
+                    .next_if(|more| more.as_ref().is_ok_and(|more| more.has_only(tax)))
             {
                 row.cells[tax].push(b';');
                 row.cells[tax].extend(&more.cells[tax]);
@@ -354,7 +347,7 @@ impl<R: Read> Import<R> {
             let made = match row.and_then(|row| self.translator.patch(&self.header, &row)) {
                 Ok(Some(patch)) => make(&mut self.merger, patch),
                 Ok(None) => {
-                    self.merger.note(line, "Skipped, because it is archived, a picture, or the product above variations");
+                    self.merger.note(line, "Skipped, because it is archived or inactive, a picture, or the product above variations");
                     continue;
                 }
                 Err(problem) => Err(vec![problem]),

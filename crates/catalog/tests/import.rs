@@ -253,7 +253,7 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     );
     check(
         "2,,,,B,x,1,,bushel,,",
-        "line 3, sold_by 'bushel': write each, kg, lb, m, l or h",
+        "line 3, sold_by 'bushel': write each, kg, lb, m, l or h, and the price of one of them",
     );
     check(
         "2,,,,B,x,,1,each,,",

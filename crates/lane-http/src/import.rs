@@ -285,7 +285,10 @@ async fn change(
         source.author.clone(),
     );
     match source.dry_run {
-        true => (rows, Ok(Outcome::Done)),
+        true => match lane.read(|tables| StoreView::new(tables).no_manager_left(&records)) {
+            Ok(Some(reason)) => (rows, Ok(Outcome::Refused { reason })),
+            _ => (rows, Ok(Outcome::Done)),
+        },
         false => (
             rows,
             lane.commit(&Proposal::Reference {
@@ -408,6 +411,7 @@ pub fn read_records(
     loop {
         let mut records = next_records(|| rows.next_row(), &mut report);
         if records.is_empty() {
+            report.summary.notes = rows.summary().notes;
             return Ok((all, report));
         }
         report.imported += records.len() as u64;

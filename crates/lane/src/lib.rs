@@ -220,6 +220,7 @@ impl Lane {
 
     /// The balance of a gift card that someone presents. Unknown numbers count as guesses.
     pub async fn gift_card_balance(&self, number: &str) -> Result<Option<money::Money>, Problem> {
+        let number = &number.trim().to_ascii_uppercase();
         let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
         guesses
             .check(now)

@@ -55,8 +55,8 @@ impl StoreQueries for LaneQueries<'_> {
         StoreQueries::supply(&self.store, what)
     }
 
-    fn is_back(&self, piece: &Scarce) -> bool {
-        self.store.is_back(piece)
+    fn is_back(&self, piece: &Scarce, receipt: Option<&str>) -> bool {
+        self.store.is_back(piece, receipt)
     }
 
     fn is_chain_wide(&self, what: &Scarce) -> bool {

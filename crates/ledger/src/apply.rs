@@ -433,25 +433,7 @@ impl Rules<'_, '_> {
     pub(crate) fn objection(&self, records: &[Record]) -> Result<Option<String>, TableError> {
         Ok(self
             .mixed_currencies(records)?
-            .or(self.no_manager_left(records)?))
-    }
-
-    /// A store without a manager lets anybody make changes, so that the first one can be added.
-    fn no_manager_left(&self, records: &[Record]) -> Result<Option<String>, TableError> {
-        let changed = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
-            Record::Employee(one) => Some((&one.id, one.manages())),
-            _ => None,
-        }));
-        if changed.is_empty() || changed.values().any(|manages| *manages) {
-            return Ok(None);
-        }
-        let mut managers = StoreView::new(self.tables).employees()?;
-        managers.retain(Employee::manages);
-        let is_last =
-            !managers.is_empty() && managers.iter().all(|one| changed.contains_key(&one.id));
-        Ok(is_last.then(|| {
-            "The store would have no manager left. Make somebody else a manager first.".to_owned()
-        }))
+            .or(StoreView::new(self.tables).no_manager_left(records)?))
     }
 
     /// A store has one currency: amounts of two cannot be added up at a lane.
@@ -578,5 +560,25 @@ impl Rules<'_, '_> {
             self.tables.set(Table::Promotions, &key, None)?;
         }
         Ok(())
+    }
+}
+
+impl StoreView<'_> {
+    /// Why these records are refused, if they remove the last manager. A store without one lets anybody make changes.
+    pub fn no_manager_left(&self, records: &[Record]) -> Result<Option<String>, TableError> {
+        let changed = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
+            Record::Employee(one) => Some((&one.id, one.manages())),
+            _ => None,
+        }));
+        if changed.is_empty() || changed.values().any(|manages| *manages) {
+            return Ok(None);
+        }
+        let mut managers = self.employees()?;
+        managers.retain(Employee::manages);
+        let is_last =
+            !managers.is_empty() && managers.iter().all(|one| changed.contains_key(&one.id));
+        Ok(is_last.then(|| {
+            "The store would have no manager left. Make somebody else a manager first.".to_owned()
+        }))
     }
 }

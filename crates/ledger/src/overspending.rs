@@ -5,7 +5,7 @@
 
 use i18n::{Note, exception};
 use money::Money;
-use sale::{Event, LaneId, Line, Receipt, ReceiptCode, Scarce};
+use sale::{Event, LaneId, Receipt, ReceiptCode, Scarce};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
@@ -31,6 +31,8 @@ pub(crate) struct PieceRecord {
     pub sold: i64,
     /// The last receipt that sold it.
     receipt: String,
+    /// Whether it has come back with that receipt.
+    is_refunded: bool,
 }
 
 impl StoreView<'_> {
@@ -38,9 +40,19 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Piece, &scarce_key(what))?.unwrap_or_default())
     }
 
-    pub(crate) fn has_come_back(&self, piece: &Scarce) -> Result<bool, TableError> {
+    pub(crate) fn has_come_back(
+        &self,
+        piece: &Scarce,
+        receipt: Option<&str>,
+    ) -> Result<bool, TableError> {
         let known: Option<PieceRecord> = row(self.tables, Table::Piece, &scarce_key(piece))?;
-        Ok(known.is_some_and(|piece| piece.sold <= 0))
+        // If one buyer has it, and that is the last one, an earlier receipt is used up.
+        let is_resold = |piece: &PieceRecord| {
+            piece.sold == 1
+                && !piece.is_refunded
+                && receipt.is_some_and(|receipt| receipt != piece.receipt)
+        };
+        Ok(known.is_some_and(|piece| piece.sold <= 0 || is_resold(&piece)))
     }
 
     fn has_applied(&self, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
@@ -168,23 +180,24 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
     ) -> Result<(), TableError> {
         let mut pieces = Vec::from_iter(receipt.lines.iter().filter_map(|line| {
-            Some((
-                line.detail.returned.is_none(),
-                line.piece()?,
-                least_sold(line),
-            ))
+            let of = line.takes_back().map(|(receipt, ..)| receipt);
+            Some((line.detail.returned.is_none(), line.piece()?, of))
         }));
         pieces.sort();
-        for (is_sold, what, least) in pieces {
+        for (is_sold, what, of) in pieces {
             let before = StoreView::new(self.tables).piece(&what)?;
+            // A return with a receipt of this store may be applied before its sale. For any other, no sale is to come.
+            let may_be_early = of.is_some_and(|of| !ReceiptCode::is_others(of));
             let after = match is_sold {
                 true => PieceRecord {
                     sold: before.sold + 1,
                     receipt: receipt.id.clone(),
+                    is_refunded: false,
                 },
                 false => PieceRecord {
-                    sold: (before.sold - 1).max(least),
+                    sold: before.sold - i64::from(before.sold > 0 || may_be_early),
                     receipt: before.receipt.clone(),
+                    is_refunded: before.is_refunded || of == Some(&before.receipt),
                 },
             };
             self.put(Table::Piece, &scarce_key(&what), &after)?;
@@ -203,13 +216,5 @@ impl Rules<'_, '_> {
             }
         }
         Ok(())
-    }
-}
-
-/// A return with a receipt of this store may be applied before its sale. For any other, no sale is still to come.
-fn least_sold(line: &Line) -> i64 {
-    match line.takes_back() {
-        Some((receipt, ..)) if !ReceiptCode::is_others(receipt) => i64::MIN,
-        _ => 0,
     }
 }

@@ -154,8 +154,9 @@ impl sale::StoreQueries for StoreView<'_> {
         self.noted(StoreView::supply(self, what)).unwrap_or(0)
     }
 
-    fn is_back(&self, piece: &Scarce) -> bool {
-        self.noted(self.has_come_back(piece)).unwrap_or(false)
+    fn is_back(&self, piece: &Scarce, receipt: Option<&str>) -> bool {
+        self.noted(self.has_come_back(piece, receipt))
+            .unwrap_or(false)
     }
 
     fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {

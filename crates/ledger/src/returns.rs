@@ -307,6 +307,9 @@ impl Rules<'_, '_> {
         for (customer, points) in moved.into_iter().filter(|(_, points)| *points != 0) {
             self.credit(entry, receipt, &points_key(&customer), points)?;
         }
+        for (customer, points) in &receipt.detail.points_lost {
+            self.take_points(counts_to(self.tables, customer)?, *points)?;
+        }
         self.points_back(receipt, &ReceiptRecord::default(), record)
     }
 
@@ -320,7 +323,10 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let known = receipt.points_back(&before.returned_milli);
         let back = receipt.points_back(&after.returned_milli) - known;
-        let customer = self.customer_on(receipt)?;
+        self.take_points(self.customer_on(receipt)?, back)
+    }
+
+    fn take_points(&mut self, customer: Option<CustomerId>, back: i64) -> Result<(), TableError> {
         let Some(customer) = customer.filter(|_| back != 0) else {
             return Ok(());
         };

@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{GoodsFilter, Reference, Settings, TenderRule};
 use money::Money;
 
+use crate::refunds::Trail;
 use crate::tender::least;
-use crate::{Cart, Line, LineTotal, Tender, Totals};
+use crate::{Cart, Context, Line, LineTotal, Tender, Totals};
 
 pub(crate) const FOOD_STAMPS: &str = "food-stamps";
 
@@ -33,19 +34,16 @@ fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
 }
 
 /// Whether goods that food stamps paid for come back in a sale of goods that they may not pay for.
-pub(crate) fn exchanges_food_stamps(cart: &Cart, reference: &dyn Reference) -> bool {
-    let settings = reference.settings();
+pub(crate) fn exchanges_food_stamps(cart: &Cart, ctx: &Context<'_>) -> bool {
+    let settings = ctx.reference.settings();
     let Some(rule) = restriction(&settings, FOOD_STAMPS) else {
         return false;
     };
-    let mut back = cart
-        .live_lines()
-        .filter_map(|line| line.detail.returned.as_ref());
     let mut sold = cart
         .live_lines()
         .filter(|line| line.detail.returned.is_none());
-    back.any(|of| of.cost.tax_detail.food_stamps.is_some())
-        && sold.any(|line| line.is_money() || !allows(rule, line, reference))
+    Trail::of(cart, ctx).food_stamps > 0
+        && sold.any(|line| line.is_money() || !allows(rule, line, ctx.reference))
 }
 
 /// The most that a restricted tender may still pay, in minor units. No goods are paid for twice: any group of

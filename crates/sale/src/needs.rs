@@ -14,8 +14,8 @@ use money::Quantity;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Cart, CartId, CartPhase, Context, Event, Line, ReceiptCode, Refusal, Register, Right, Scarce,
-    Shortage,
+    Cart, CartId, CartPhase, Context, Event, Line, Receipt, ReceiptCode, Refusal, Register, Right,
+    Scarce, Shortage,
 };
 
 /// How often one command may return needs. After that it does without.
@@ -194,24 +194,35 @@ impl Context<'_> {
         }
     }
 
-    /// The same, and reserves everything that is left of one of its lines for the open sale, or for the one
-    /// that its first line opens.
-    pub(crate) fn needs_return(&self, register: &Register, text: &str, line: u32) {
-        if ReceiptCode::parse(text).is_none() {
-            return;
-        }
-        self.needs_receipt(text);
+    /// Reserves everything that is left of some lines of a receipt for the open sale, or for the one that opens next.
+    pub(crate) fn needs_return(
+        &self,
+        register: &Register,
+        text: &str,
+        lines: impl IntoIterator<Item = u32>,
+    ) {
         let next = CartId {
             lane: self.lane,
             number: register.carts + 1,
         };
         let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
-        let goods = ReturnedGoods {
+        let goods = lines.into_iter().map(|line| ReturnedGoods {
             receipt: ReceiptCode::full(text, self.store),
             line,
             milli: i64::MAX,
-        };
-        self.needs_hold(register, cart, vec![goods]);
+        });
+        self.needs_hold(register, cart, goods.collect());
+    }
+
+    /// Has other stores hand over the points that a receipt gave, so that they can be taken back here.
+    pub(crate) fn needs_points_of(&self, receipt: &Receipt) {
+        if let Some(customer) = receipt
+            .customer
+            .as_ref()
+            .filter(|_| receipt.totals.points_total() > 0)
+        {
+            self.needs_from_chain(Scarce::Points(customer.clone()), false);
+        }
     }
 
     /// The look-ups and reservations that are missing for the returns of a sale, because the process that had
@@ -230,6 +241,11 @@ impl Context<'_> {
         }
         if !matches!(cart.phase, CartPhase::Selling) {
             return;
+        }
+        for name in crate::history::returns_in(cart).keys() {
+            if let Some(sold) = self.queries.receipt(name) {
+                self.needs_points_of(&sold.receipt);
+            }
         }
         back.retain(|(receipt, line), milli| {
             let held = self.queries.kept_milli(cart.id, receipt, *line);

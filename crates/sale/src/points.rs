@@ -62,6 +62,26 @@ impl Receipt {
     }
 }
 
+/// The points that a sale's returns had earned in other stores, for customers whom all stores know.
+pub(crate) fn lost_elsewhere(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)> {
+    let returns = crate::history::returns_in(cart).into_iter();
+    let others = returns.filter(|(name, _)| crate::ReceiptCode::is_others(name));
+    let lost = others.filter_map(|(name, here)| {
+        let mut sold = ctx.queries.receipt(name)?;
+        let before = sold.receipt.points_back(&sold.returned_milli);
+        for (line, milli) in here {
+            *sold.returned_milli.entry(line).or_default() += milli;
+        }
+        let points = sold.receipt.points_back(&sold.returned_milli) - before;
+        let customer = sold.receipt.customer?;
+        let is_known = ctx
+            .queries
+            .is_chain_wide(&crate::Scarce::Points(customer.clone()));
+        (is_known && points > 0).then_some((customer, points))
+    });
+    lost.collect()
+}
+
 impl PaidWith {
     /// The customer whose points paid, and the points to refund for this amount, both negative. All refunds
     /// together return exactly what was spent.

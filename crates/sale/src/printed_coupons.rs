@@ -67,6 +67,11 @@ pub(crate) fn issue(
     printed
 }
 
+/// The receipt that printed a coupon, if its serial number looks like that of one.
+pub(crate) fn receipt_of(handed: &HandedCoupon) -> Option<&str> {
+    Some(handed.serial.as_ref()?.rsplit_once('-')?.0)
+}
+
 /// Refuses to begin a payment if the goods that earned one of its coupons have come back since it was scanned.
 pub(crate) fn still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let refusals = cart
@@ -86,11 +91,7 @@ pub(crate) fn verify(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let coupon = handed.code.clone();
-    let number = handed
-        .serial
-        .as_ref()
-        .and_then(|serial| serial.rsplit_once('-'));
-    let found = number.and_then(|(receipt, _)| {
+    let found = receipt_of(handed).and_then(|receipt| {
         let sold = ctx.queries.receipt(receipt)?;
         let mut all = sold.receipt.detail.coupons_printed.iter();
         let printed = all.find(|printed| printed.handed() == *handed)?.clone();

@@ -66,6 +66,9 @@ pub struct ReceiptDetail {
     /// Refunds to tenders of earlier receipts other than cards, whose tenders say it themselves.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<Refund>,
+    /// The points that customers lose because goods of another store came back. For its own, a store has the receipt.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub points_lost: Vec<(CustomerId, i64)>,
     /// Who allowed a refund in another way than it was paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refund_otherwise: Option<OverrideReason>,

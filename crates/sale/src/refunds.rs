@@ -21,8 +21,8 @@ use serde::{Deserialize, Serialize};
 use crate::decide::Decision;
 use crate::people::{Who, reasoned};
 use crate::{
-    Cart, Context, Event, Line, OverrideReason, Receipt, Refusal, Register, SoldReceipt, Tender,
-    unreceipted,
+    Cart, Context, Event, Line, OverrideReason, Receipt, ReceiptCode, Refusal, Register,
+    SoldReceipt, Tender, unreceipted,
 };
 
 /// The most receipts of earlier exchanges that are followed for one sale.
@@ -195,6 +195,9 @@ pub(crate) struct Refunds {
     /// The tenders that may refund goods without a receipt.
     allowed: BTreeSet<String>,
     any_way: bool,
+    /// See [`Trail`].
+    is_from_gift: bool,
+    unknown: Option<String>,
     made: Vec<Refund>,
 }
 
@@ -204,9 +207,12 @@ impl Refunds {
         let unreceipted = unreceipted::owed_minor(cart, owed);
         let empties = unreceipted::owed_for_empties_minor(cart, owed);
         let gifts = unreceipted::owed_for_gifts_minor(cart, owed);
+        let trail = Trail::of(cart, ctx);
         let mut refunds = Refunds {
             currency: owed.currency(),
-            sources: sources(cart, ctx),
+            sources: trail.sources,
+            is_from_gift: trail.is_from_gift,
+            unknown: trail.unknown,
             receipted: owed.minor() - unreceipted - empties - gifts,
             gifts,
             unreceipted,
@@ -317,8 +323,9 @@ impl Refunds {
             }
             rest -= source.left_minor.min(rest);
         }
-        // What no tender paid for is refunded like goods without a receipt.
-        match self.allowed.contains(way.kind()) || way == Way::StoreCredit {
+        // What no tender paid for is refunded like goods without a receipt, unless a gift or an unknown tender did.
+        let is_unpaid = !self.is_from_gift && self.unknown.is_none();
+        match (is_unpaid && self.allowed.contains(way.kind())) || way == Way::StoreCredit {
             true => self.receipted + free,
             false => self.receipted - rest + free,
         }
@@ -345,6 +352,9 @@ impl Refunds {
             return Ok(());
         }
         let next = self.open().next();
+        if let Some(receipt) = self.unknown.clone().filter(|_| next.is_none()) {
+            return Err(Refusal::NoHeadOffice { receipt });
+        }
         let next_way = next.map_or(Way::StoreCredit, PaidWith::way);
         let unpaid = self.receipted + self.gifts;
         let left = next.map_or(unpaid, |next| next.left_minor.min(self.receipted));
@@ -368,46 +378,85 @@ impl Refunds {
     }
 }
 
-/// The tenders that paid for the returned goods, in the order of refunds.
-fn sources(cart: &Cart, ctx: &Context<'_>) -> Vec<PaidWith> {
-    let mut receipts: Vec<String> = Vec::new();
-    follow(&mut receipts, cart.live_lines());
-    let mut sources = Vec::new();
-    let mut place = 0;
-    while let Some(name) = receipts.get(place).cloned() {
-        place += 1;
-        let Some(sold) = ctx.queries.receipt(&name) else {
-            continue;
-        };
-        // The numbers on another store's receipt belong to that store.
-        if !sold.is_others {
-            follow(&mut receipts, sold.receipt.lines.iter());
-        }
-        sources.extend(sold.paid_with());
-    }
-    // Food stamps get back only what they paid of the returned goods.
-    let returned = cart
-        .live_lines()
-        .filter_map(|line| line.detail.returned.as_ref());
-    let covered = returned.filter_map(|of| of.cost.tax_detail.food_stamps);
-    let mut rest = covered.fold(0_i64, |sum, paid| sum.saturating_sub(paid.minor()));
-    for source in sources
-        .iter_mut()
-        .filter(|source| source.way() == Way::FoodStamps)
-    {
-        source.left_minor = source.left_minor.min(rest.max(0));
-        rest -= source.left_minor;
-    }
-    sources.sort_by_key(PaidWith::way);
-    sources
+/// What paid for the goods that a sale takes back, through all exchanges and in all stores.
+#[derive(Default)]
+pub(crate) struct Trail {
+    /// In the order of refunds.
+    sources: Vec<PaidWith>,
+    /// What food stamps paid of those goods, in minor units.
+    pub food_stamps: i64,
+    /// Whether some were given in exchange for a gift.
+    is_from_gift: bool,
+    /// A receipt of another store about which head office has said nothing.
+    unknown: Option<String>,
 }
 
-/// Adds the receipts of the goods returned by these lines.
-fn follow<'a>(receipts: &mut Vec<String>, lines: impl Iterator<Item = &'a Line>) {
-    let returned = lines.filter_map(|line| line.detail.returned.as_ref());
-    for of in returned.filter(|of| of.unreceipted.is_none() && !of.gift) {
-        if receipts.len() < RECEIPTS_MAX && !receipts.contains(&of.receipt) {
-            receipts.push(of.receipt.clone());
+impl Trail {
+    pub fn of(cart: &Cart, ctx: &Context<'_>) -> Trail {
+        let (mut trail, mut receipts) = (Trail::default(), Vec::new());
+        trail.follow(&mut receipts, cart.live_lines(), str::to_owned);
+        let mut place = 0;
+        while let Some(name) = receipts.get(place).cloned() {
+            place += 1;
+            ctx.needs_unknown(&name);
+            let Some(sold) = ctx.queries.receipt(&name) else {
+                trail.unknown = trail
+                    .unknown
+                    .or(Some(name).filter(|name| ReceiptCode::is_others(name)));
+                continue;
+            };
+            // A bare number on another store's receipt is one of that store.
+            let name_here = |name: &str| match sold.is_others && !ReceiptCode::is_others(name) {
+                true => sold.receipt.with_mark(name),
+                false => ReceiptCode::name(name, ctx.store),
+            };
+            let lines = || sold.receipt.lines.iter();
+            trail.follow(&mut receipts, lines(), name_here);
+            trail.is_from_gift |=
+                lines().any(|line| line.detail.returned.as_ref().is_some_and(|of| of.gift));
+            // What that exchange refunded did not pay for its goods.
+            let refunded = sold
+                .receipt
+                .tenders
+                .iter()
+                .filter(|tender| Way::of(tender) == Way::FoodStamps);
+            trail.food_stamps = refunded.fold(trail.food_stamps, |sum, tender| {
+                sum.saturating_add(tender.amount().minor().min(0))
+            });
+            trail.sources.extend(sold.paid_with());
+        }
+        // Food stamps get back only what they paid of the returned goods.
+        let mut rest = trail.food_stamps.max(0);
+        for source in trail
+            .sources
+            .iter_mut()
+            .filter(|source| source.way() == Way::FoodStamps)
+        {
+            source.left_minor = source.left_minor.min(rest);
+            rest -= source.left_minor;
+        }
+        trail.sources.sort_by_key(PaidWith::way);
+        trail
+    }
+
+    /// Adds the receipts of the goods that these lines return.
+    fn follow<'a>(
+        &mut self,
+        receipts: &mut Vec<String>,
+        lines: impl Iterator<Item = &'a Line>,
+        name_here: impl Fn(&str) -> String,
+    ) {
+        for of in lines.filter_map(|line| line.detail.returned.as_ref()) {
+            let covered = of.cost.tax_detail.food_stamps.map_or(0, Money::minor);
+            self.food_stamps = self.food_stamps.saturating_sub(covered);
+            let name = name_here(&of.receipt);
+            if of.unreceipted.is_none()
+                && !of.gift
+                && receipts.len() < RECEIPTS_MAX
+                && !receipts.contains(&name)
+            {
+                receipts.push(name);
+            }
         }
     }
 }

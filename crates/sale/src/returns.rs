@@ -123,7 +123,7 @@ pub(crate) fn take_back(
     ctx: &Context<'_>,
 ) -> Decision {
     // Before any refusal, so that the person who approves sees what head office knows.
-    ctx.needs_return(register, asked.receipt, asked.line);
+    ctx.needs_receipt(asked.receipt);
     who.may(Permission::Return, ctx)?;
     if let Some(refusal) = register.cart.as_ref().and_then(paying) {
         return Err(refusal);
@@ -134,13 +134,15 @@ pub(crate) fn take_back(
     }
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
     let line = return_line(register, asked, number, ctx)?;
-    not_back_yet(&line, ctx)?;
+    not_back_yet(&line, register.cart.as_ref(), ctx)?;
     let others = register.cart.iter().flat_map(Cart::live_lines);
     let back = others.chain([&line]).map(given_for);
     let back = back.fold(Money::zero(line.unit_price.currency()), |sum, one| {
         sum + one
     });
     who.within(back, |limits| limits.return_minor, ctx)?;
+    // Only now: a reservation lasts until a sale ends, and a refusal begins none.
+    ctx.needs_return(register, asked.receipt, [asked.line]);
     with_cart(register, ctx, |cart| Event::LineAdded { cart, line })
 }
 
@@ -287,26 +289,40 @@ pub(crate) fn still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Ref
     let mut back = cart
         .live_lines()
         .filter(|line| line.detail.returned.is_some());
-    back.try_for_each(|line| not_back_yet(line, ctx))
+    back.try_for_each(|line| not_back_yet(line, Some(cart), ctx))
 }
 
-/// Refuses a piece with a serial number that has come back before, with or without a receipt. One that another store
-/// sold may have been here before.
-pub(crate) fn not_back_yet(line: &Line, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let is_others = line
-        .takes_back()
-        .is_some_and(|(receipt, ..)| ReceiptCode::is_others(receipt));
-    match line.piece() {
-        Some(piece)
-            if !is_others && goods::asks_serial(&line.item, ctx) && ctx.queries.is_back(&piece) =>
-        {
-            Err(Refusal::AlreadyReturned {
-                description: line.description.clone(),
-                left: quantity_text(0, line.quantity.unit()),
-            })
-        }
-        _ => Ok(()),
+/// Refuses a piece with a serial number that has come back before or comes back in another line, with or without a receipt.
+pub(crate) fn not_back_yet(
+    line: &Line,
+    cart: Option<&Cart>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let is_twin = |other: &Line| {
+        other.number != line.number
+            && other.detail.returned.is_some()
+            && other.piece() == line.piece()
+    };
+    let is_twice = line.piece().is_some()
+        && goods::asks_serial(&line.item, ctx)
+        && cart.into_iter().flat_map(Cart::live_lines).any(is_twin);
+    match is_twice || is_back(line, line.takes_back().map(|(receipt, ..)| receipt), ctx) {
+        true => Err(Refusal::AlreadyReturned {
+            description: line.description.clone(),
+            left: quantity_text(0, line.quantity.unit()),
+        }),
+        false => Ok(()),
     }
+}
+
+/// Whether the books have the piece of a line back already. One that another store sold may have been here before.
+pub(crate) fn is_back(line: &Line, receipt: Option<&str>, ctx: &Context<'_>) -> bool {
+    let piece = line
+        .piece()
+        .filter(|_| !receipt.is_some_and(ReceiptCode::is_others));
+    piece.is_some_and(|piece| {
+        goods::asks_serial(&line.item, ctx) && ctx.queries.is_back(&piece, receipt)
+    })
 }
 
 /// Whether the returns of a line in a cart start after the first `known_milli` units and have no gaps.

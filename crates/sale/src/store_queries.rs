@@ -25,8 +25,8 @@ pub trait StoreQueries {
         1
     }
 
-    /// Whether a piece with a serial number has come back and was not sold since.
-    fn is_back(&self, _piece: &Scarce) -> bool {
+    /// Whether a piece with a serial number has come back since it was sold, on this receipt if one is named.
+    fn is_back(&self, _piece: &Scarce, _receipt: Option<&str>) -> bool {
         false
     }
 

@@ -124,7 +124,7 @@ impl<'a> Paying<'a> {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
                 crate::printed_coupons::still_earned(cart, ctx)?;
-                if eligible::exchanges_food_stamps(cart, ctx.reference) {
+                if eligible::exchanges_food_stamps(cart, ctx) {
                     return Err(Refusal::FoodStampsExchanged);
                 }
                 let quoted = requote::as_paying_begins(cart, ctx);
@@ -398,6 +398,7 @@ impl<'a> Paying<'a> {
                 notes: cart.notes.clone(),
                 terms: cart.terms.clone(),
                 coupons_used,
+                points_lost: crate::points::lost_elsewhere(cart, ctx),
                 coupons_printed,
                 tracked: crate::history::tracked(cart, self.book, at),
                 refunds,

@@ -346,6 +346,10 @@ pub(crate) fn take_coupon(
             receipt,
         });
     }
+    // The goods that earned it may have come back in another store.
+    if let Some(receipt) = crate::printed_coupons::receipt_of(&coupon) {
+        ctx.needs_receipt(receipt);
+    }
     crate::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
     if let Some(own) = coupon.single() {
         ctx.needs_coupon(&own)?;

@@ -92,7 +92,7 @@ pub(crate) fn take_back(
     let reason = reasoned(asked.reason)?;
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
     let mut line = goods_of(register, asked, number, ctx)?;
-    crate::returns::not_back_yet(&line, ctx)?;
+    crate::returns::not_back_yet(&line, cart, ctx)?;
     let sold = price(
         &alone(register, vec![line.clone()], ctx),
         ctx.book,

@@ -99,6 +99,25 @@ pub(crate) fn void(
         drawer::is_theirs(register, who, &settings)?;
     }
     let (mut events, after) = opened(register, receipt, PostVoid::of(receipt, reason, ctx), ctx)?;
+    // Another store may be taking some of it back right now.
+    let sold_lines = || {
+        receipt
+            .lines
+            .iter()
+            .filter(|line| line.detail.returned.is_none())
+    };
+    ctx.needs_return(register, &receipt.id, sold_lines().map(|line| line.number));
+    ctx.needs_points_of(receipt);
+    let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?.id;
+    let is_kept_elsewhere = |line: &Line| {
+        ctx.queries
+            .kept_milli(cart, &receipt.id, line.number)
+            .is_some_and(|kept| kept < line.quantity.milli())
+    };
+    if sold_lines().any(is_kept_elsewhere) {
+        let (receipt, why) = (sold.name(), Box::new(Reason::CameBack));
+        return Err(Refusal::NotVoidable { receipt, why });
+    }
     events.extend(go_on(&after, who, ctx)?);
     Ok(events)
 }
@@ -170,7 +189,12 @@ fn why_not(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<R
         Some(Reason::TakesBack)
     } else if receipt.day != *day {
         Some(Reason::OfDay(receipt.day.0.clone()))
-    } else if sold.returned_milli.values().any(|milli| *milli > 0) {
+    } else if sold.returned_milli.values().any(|milli| *milli > 0)
+        || receipt
+            .lines
+            .iter()
+            .any(|line| crate::returns::is_back(line, Some(&receipt.id), ctx))
+    {
         Some(Reason::CameBack)
     } else if receipt.tenders.iter().any(Tender::is_charged_later) {
         Some(Reason::ChargedLater)

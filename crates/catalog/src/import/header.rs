@@ -218,6 +218,16 @@ impl Header {
         self.fields.iter().position(|meant| *meant == Some(field))
     }
 
+    /// The column of taxes, if Odoo wrote the file.
+    pub fn odoo_taxes(&self) -> Option<usize> {
+        self.place("tax").filter(|place| {
+            let name = plain_name(&self.names[*place]);
+            ["taxes_id", "customer_taxes", "sales_taxes"]
+                .iter()
+                .any(|start| name.starts_with(start))
+        })
+    }
+
     /// The columns without which a row of this kind says nothing.
     fn lacks(&self) -> Option<&'static str> {
         let has = |field| self.place(field).is_some();

@@ -6,13 +6,11 @@ mod tax_names;
 use std::collections::BTreeMap;
 
 use money::{Currency, Unit};
-use rust_decimal::Decimal;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::patch::TEXT_CHARS_MAX;
-use super::units::unit_named;
 use super::words::slug;
 use super::{ImportKind, ImportProblem, Problems, RowPatch, Seen, people, reference};
 use crate::code::INTERNAL_CHARS_MAX;
@@ -93,7 +91,10 @@ impl Merger {
         if !whole.has("description") {
             whole.set("description", "");
         }
+        // What there is to note depends on the store.
+        let notes = std::mem::take(&mut self.notes);
         let mut problems = self.records(whole, None).err().unwrap_or_default();
+        self.notes = notes;
         problems.retain(|problem| {
             problem
                 .column
@@ -115,7 +116,6 @@ impl Merger {
     ) -> Result<Vec<Record>, Vec<ImportProblem>> {
         if patch.kind == ImportKind::Items {
             self.read_barcodes(&mut patch, store);
-            self.in_whole_units(&mut patch);
             identify(&mut patch, store);
         }
         let old = store.and_then(|store| held(&patch, store));
@@ -208,29 +208,6 @@ impl Merger {
         Ok(records)
     }
 
-    /// Goods that are priced by the gram or the ounce are kept by the kilogram or the pound.
-    fn in_whole_units(&mut self, patch: &mut RowPatch) {
-        let Some((unit, parts @ 2..)) = unit_named(patch.get("sold_by")) else {
-            return;
-        };
-        let (parts, unit) = (Decimal::from(parts), unit.symbol());
-        for field in ["price", "floor", "stock"] {
-            let number = patch.get(field).parse::<Decimal>().ok();
-            let converted = number.and_then(|number| match field {
-                "stock" => number.checked_div(parts),
-                _ => number.checked_mul(parts),
-            });
-            if let Some(converted) = converted {
-                patch.set(field, converted.normalize().to_string());
-            }
-        }
-        let stated = patch.get("sold_by");
-        let note =
-            format!("Price and stock per {stated} are converted: the item is sold per {unit}");
-        self.note(patch.row, &note);
-        patch.set("sold_by", unit);
-    }
-
     /// What a row says is on hand, in thousandths.
     fn stock_milli(&mut self, patch: &RowPatch) -> Option<i64> {
         let text = patch.get("stock");
@@ -300,6 +277,13 @@ impl Merger {
                 .into());
         }
         self.complete(patch)?;
+        let twin = store
+            .filter(|_| old.is_none() && patch.has("other_id"))
+            .and_then(|store| store.item(&patch.get("other_id").into()));
+        if let Some(twin) = twin.filter(|twin| twin.description == patch.get("description")) {
+            let (old, new) = (twin.id, patch.get("item_id"));
+            self.note(patch.row, &format!("New item {new} may be item {old}, which came in without a SKU and keeps its old price"));
+        }
         let stock = self.stock_milli(patch);
         let new_tax = match store {
             Some(_) => self.name_tax(patch, old)?,
@@ -383,35 +367,9 @@ impl ImportSummary {
     }
 }
 
-/// An item that came in without a SKU is numbered by its system's id. A SKU that it gets later is one more code.
-fn keep_number(patch: &mut RowPatch, store: &dyn Reference) {
-    let Some(old) = store.item(&patch.get("other_id").into()) else {
-        return;
-    };
-    let sku = ItemCode::Internal(patch.get("item_id").to_owned());
-    let is_same = match store.item_by_code(&sku) {
-        Some(holder) => holder.id == old.id,
-        None => old.description == patch.get("description"),
-    };
-    if is_same && old.id.0 != patch.get("item_id") {
-        let others = old
-            .codes
-            .iter()
-            .filter(|code| matches!(code, ItemCode::Internal(_) | ItemCode::Embedded(_)));
-        patch.set(
-            "codes",
-            joined(others.chain([&sku]).map(ItemCode::key), ";"),
-        );
-        patch.set("item_id", old.id.0);
-    }
-}
-
 /// Gives a row without an item number one: that of the item with its barcode, or else whatever names it best.
 fn identify(patch: &mut RowPatch, store: Store<'_>) {
     if !patch.get("item_id").is_empty() || (patch.has("item_id") && !patch.is_foreign) {
-        if let Some(store) = store.filter(|_| !patch.get("other_id").is_empty()) {
-            keep_number(patch, store);
-        }
         return;
     }
     let barcode = patch.get("gtin").split(';').next().unwrap_or_default();

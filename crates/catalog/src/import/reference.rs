@@ -251,10 +251,12 @@ fn price(
 ) -> Result<(&'static str, Money, Unit), ImportProblem> {
     let stated = match cells.text("sold_by")? {
         "" => None,
-        text => match unit_named(text) {
-            Some((unit, 1)) => Some(unit),
-            _ => return Err(cells.problem("sold_by", "write each, kg, lb, m, l or h")),
-        },
+        text => Some(unit_named(text).ok_or_else(|| {
+            cells.problem(
+                "sold_by",
+                "write each, kg, lb, m, l or h, and the price of one of them",
+            )
+        })?),
     };
     let mut found = None;
     for (field, unit) in [

@@ -24,6 +24,13 @@ pub(super) struct Row {
 }
 
 impl Row {
+    /// Whether exactly this cell is filled.
+    pub fn has_only(&self, place: usize) -> bool {
+        (0..self.cells.len())
+            .filter(|at| !self.cells[*at].is_empty())
+            .eq([place])
+    }
+
     /// Whether the lines of one of its cells are really rows of this many cells, with an amount among them. That
     /// happens when an inch mark closes a quote that was left open.
     pub fn swallows_rows(&self, cells: usize, delimiter: u8) -> bool {
@@ -37,7 +44,7 @@ impl Row {
             let counts = Vec::from_iter(lines.map(|line| line.split(|b| *b == delimiter).count()));
             let is_amount = |part: &[u8]| part.first().is_some_and(u8::is_ascii_digit) && !part.iter().any(u8::is_ascii_alphabetic);
             matches!(&counts[..], [first, whole @ .., last]
-                if place + first == cells && *last == place + 1 && whole.iter().all(|count| *count == cells))
+                if *first > 1 && place + first == cells && *last == place + 1 && whole.iter().all(|count| *count == cells))
                 && cell.split(|b| [delimiter, b'\n'].contains(b)).any(is_amount)
         })
     }

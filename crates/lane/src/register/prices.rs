@@ -94,9 +94,7 @@ impl Lane {
     /// What a gift card holds as far as this lane knows; `None` where it was never loaded.
     pub fn gift_card(&self, number: &str) -> Result<Option<Money>, LaneError> {
         self.query(|queries| {
-            let minor = queries
-                .store
-                .credit_minor(&gift_card_key(&number.trim().to_ascii_uppercase()))?;
+            let minor = queries.store.credit_minor(&gift_card_key(number))?;
             let currency = queries.store.settings().currency;
             Ok(minor.map(|minor| Money::from_minor(minor, currency)))
         })

@@ -275,9 +275,21 @@ fn a_piece_that_comes_back_without_a_receipt_is_there_once() {
         item: "milk".into(),
         serial: "U1".to_owned(),
     };
-    let is_back = |shop: &Shop| sale::StoreQueries::is_back(&shop.view(), &piece);
-    assert!(!is_back(&shop));
+    let is_back = |shop: &Shop, receipt| sale::StoreQueries::is_back(&shop.view(), &piece, receipt);
+    assert!(!is_back(&shop, None));
     ingest(&mut shop, vec![a.write(completed(back))]);
-    assert!(is_back(&shop));
+    assert!(is_back(&shop, None));
     assert_eq!(shop.view().supply(&piece).unwrap(), 1);
+    // Once it is sold again, only the new receipt brings it back.
+    let mut sold = receipt(
+        CartId {
+            lane: lane('a'),
+            number: 2,
+        },
+        DAY,
+        &[("milk", 1000, 100)],
+    );
+    (sold.id, sold.lines[0].detail.marks.serial) = ("1-000002".to_owned(), Some("U1".to_owned()));
+    ingest(&mut shop, vec![a.write(completed(sold))]);
+    assert!(is_back(&shop, Some("1-000000")) && !is_back(&shop, Some("1-000002")));
 }

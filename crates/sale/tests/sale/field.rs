@@ -148,6 +148,24 @@ fn restricted_tenders_do_not_pay_for_the_same_goods_twice() {
 }
 
 #[test]
+fn an_exchange_turns_neither_food_stamps_nor_a_gift_into_cash() {
+    let mut lane = lane_with(SNAP);
+    paid(&mut lane, "scan yogurt / with food-stamps");
+    paid(&mut lane, "return 3-000001 1 / scan yogurt / cash");
+    lane.all("return 3-000002 2 / scan pen");
+    refused(&mut lane, "cash", "FoodStampsExchanged");
+    lane.all("void 2");
+    refused(&mut lane, "cash", "RefundFirst");
+    assert_eq!(paid(&mut lane, "with food-stamps").totals.total, usd(-100));
+
+    paid(&mut lane, "scan book / cash");
+    paid(&mut lane, "return G3-000004 1 / scan book / cash");
+    lane.all("return 3-000005 2");
+    refused(&mut lane, "cash", "RefundFirst");
+    paid(&mut lane, "with credit -");
+}
+
+#[test]
 fn a_kit_does_not_hide_goods_that_a_tender_may_not_pay_for() {
     let mut lane = lane_with("tenders.voucher.except.departments = ['Wine']");
     lane.all("age 21 / scan wine-kit / scan yogurt");

@@ -50,14 +50,28 @@ fn a_command_says_what_it_needs() {
     check("", "scan 4011 x 0.5", &[]);
     check("", "scan 1-000042-K7QF", &[]);
     check("", "scan 1-000042-k7qg", &[receipt("1-000042-K7QG")]);
-    let back = [receipt("3-000042-K7QF"), hold("3-000042-K7QF", 2, i64::MAX)];
-    check("", "return 3-000042 3", &back);
-    check("scan book", "return 3-000042 3", &back);
-    let back = [receipt(OTHERS), hold(OTHERS, 2, i64::MAX)];
-    check("", &format!("return {OTHERS} 3"), &back);
+    let own = "3-000001-K7QF";
+    let back = [receipt(own), hold(own, 2, i64::MAX)];
+    check("", "return 3-000001 3", &back);
+    check("scan book", "return 3-000001 3", &back);
+    // What is refused reserves nothing.
+    check("", "return 3-000001 3 x 2", &[receipt(own)]);
+    check("", &format!("return {OTHERS} 3"), &[receipt(OTHERS)]);
     check("", "return milk 3", &[]);
     let void = "void receipt 3-000001 wrong sale";
-    check("", void, &[receipt("3-000001-K7QF")]);
+    let goods = |line| ReturnedGoods {
+        receipt: own.to_owned(),
+        line,
+        milli: i64::MAX,
+    };
+    let all = Need::HoldReturn {
+        cart: CartId {
+            lane: LANE,
+            number: 2,
+        },
+        goods: [1, 2, 3].map(goods).into(),
+    };
+    check("", void, &[receipt(own), all]);
     check("scan book", "cash", &[]);
     check(
         "return 3-000001 3",

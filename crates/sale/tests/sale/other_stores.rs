@@ -121,3 +121,39 @@ fn a_credit_note_of_another_store_is_told_with_its_name() {
         "The credit note C3-000001 is from another store: Harbour Street Market."
     );
 }
+
+#[test]
+fn a_receipt_is_not_voided_while_another_store_takes_its_goods_back() {
+    let mut lane = told(None);
+    lane.shared.kept_milli.insert(("3-000001".to_owned(), 3), 0);
+    let said = refused(&mut lane, "void receipt 3-000001 wrong sale");
+    assert!(said.contains("returned already"), "{said}");
+}
+
+#[test]
+fn an_exchange_in_another_store_turns_no_gift_card_into_cash() {
+    let mut lane = Lane::after(&format!("{SOLD} / return 3-000001 3 / scan book / cash"));
+    let exchange = "3-000002-K7QG";
+    let [mut first, second] = ["3-000001", "3-000002"].map(|id| {
+        let mut sold = SoldReceipt::new(lane.shared.receipts[id].receipt.clone());
+        (sold.is_others, sold.receipt.detail.store) = (true, "K7QG".to_owned());
+        sold
+    });
+    let (number, amount) = ("G-1".to_owned(), first.receipt.totals.total);
+    first.receipt.tenders = vec![Tender::GiftCard {
+        number,
+        amount,
+        left: usd(0),
+    }];
+    lane.shared.receipts.insert(exchange.to_owned(), second);
+    lane.shared
+        .kept_milli
+        .insert((exchange.to_owned(), 2), 1_000);
+    lane.all(&format!("return {exchange} 2"));
+    assert!(refused(&mut lane, "cash").contains("head office cannot be asked"));
+    lane.shared.receipts.insert(OTHERS.to_owned(), first);
+    assert_eq!(
+        refused(&mut lane, "cash"),
+        "10.70 must be given back with store credit first."
+    );
+}

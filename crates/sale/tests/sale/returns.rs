@@ -99,12 +99,20 @@ fn a_voided_return_line_does_not_hide_what_another_lane_took_back() {
 fn a_piece_that_came_back_without_its_receipt_is_not_refunded_again() {
     let sold = "in 103 1111 / sell phone no S1 / cash";
     let mut lane = Lane::after(&format!("{sold} / return 3-000001 1 no s1"));
+    assert!(matches!(
+        lane.submit("back phone no S1 by passport why broken"),
+        Err(sale::Refusal::AlreadyReturned { .. })
+    ));
     lane.shared.pieces_back.insert("S1".to_owned());
     assert!(matches!(
         lane.submit("cash"),
         Err(sale::Refusal::AlreadyReturned { .. })
     ));
     lane.all("void sale");
+    assert!(matches!(
+        lane.submit("void receipt 3-000001 wrong"),
+        Err(sale::Refusal::NotVoidable { .. })
+    ));
     assert!(matches!(
         lane.submit("return 3-000001 1 no S1"),
         Err(sale::Refusal::AlreadyReturned { .. })

@@ -446,7 +446,7 @@ impl Known {
 }
 
 impl StoreQueries for Known {
-    fn is_back(&self, piece: &sale::Scarce) -> bool {
+    fn is_back(&self, piece: &sale::Scarce, _: Option<&str>) -> bool {
         matches!(piece, sale::Scarce::Serial { serial, .. } if self.pieces_back.contains(serial))
     }
 

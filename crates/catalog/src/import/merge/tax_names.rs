@@ -85,20 +85,15 @@ impl Merger {
         let named = self
             .named(&name)
             .filter(|tax| tax.id.0 == name || rate.is_none());
-        let included = included_in(&name);
+        let stated = included_in(&name);
+        let included = stated.unwrap_or_else(|| self.includes_tax(patch));
         let kept = old.map(|old| old.tax.0.clone()).filter(|tax| tax != NO_TAX);
-        // Several categories may have one rate: an item keeps its own, and otherwise gets the plainest.
-        let same_rate = self
-            .taxes
-            .iter()
-            .filter(|tax| Some(tax.rate) == rate && included.is_none_or(|is| is == tax.included))
-            .max_by_key(|tax| {
-                (
-                    Some(&tax.id.0) == kept.as_ref(),
-                    tax.id.0 == STANDARD,
-                    tax.parts.is_empty(),
-                )
-            });
+        // A plain `19%` never means a category that was made for `19% excl.` against the store's habit.
+        let fits = |tax: &TaxCategory| {
+            Some(tax.rate) == rate
+                && (tax.included == included || stated.or(included_in(&tax.id.0)).is_none())
+        };
+        let same_rate = self.plainest(fits, kept.as_ref());
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
             (_, name) if NONE.contains(&name) => NO_TAX.to_owned(),
@@ -114,16 +109,13 @@ impl Merger {
         let is_known = id == NO_TAX || self.taxes.iter().any(|tax| tax.id.0 == id);
         let new = match rate {
             _ if is_known => None,
-            Some(rate) => {
-                let included = included.unwrap_or_else(|| self.includes_tax(patch));
-                Some(TaxCategory {
-                    id: TaxId(id.clone()),
-                    name: text.replace(';', " + "),
-                    rate,
-                    included,
-                    parts: Vec::new(),
-                })
-            }
+            Some(rate) => Some(TaxCategory {
+                id: TaxId(id.clone()),
+                name: text.replace(';', " + "),
+                rate,
+                included,
+                parts: Vec::new(),
+            }),
             None if old.is_some() && kept.as_ref() != Some(&id) => {
                 return Err(patch.problem(
                     "tax",
@@ -139,6 +131,22 @@ impl Merger {
         Ok(new)
     }
 
+    /// Several categories may have one rate: an item keeps its own, and otherwise gets the plainest.
+    fn plainest(
+        &self,
+        fits: impl Fn(&TaxCategory) -> bool,
+        own: Option<&String>,
+    ) -> Option<&TaxCategory> {
+        let fitting = self.taxes.iter().filter(|tax| fits(tax));
+        fitting.max_by_key(|tax| {
+            (
+                Some(&tax.id.0) == own,
+                tax.id.0 == STANDARD,
+                tax.parts.is_empty(),
+            )
+        })
+    }
+
     fn assume_tax(&mut self, patch: &mut RowPatch) {
         let usual = self.usual_tax.clone().filter(|_| patch.is_foreign);
         let note = usual.as_ref().map_or(
@@ -149,9 +157,13 @@ impl Merger {
         patch.set("tax", usual.unwrap_or_default());
     }
 
-    /// Like the store's other taxes, or else as is usual with its currency.
+    /// Like the store's other taxes whose names do not say so, or else as is usual with its currency.
     fn includes_tax(&self, patch: &RowPatch) -> bool {
-        let like = self.taxes.iter().find(|tax| tax.rate != Rate::ZERO);
+        let plain = self
+            .taxes
+            .iter()
+            .filter(|tax| tax.rate != Rate::ZERO && included_in(&tax.id.0).is_none());
+        let like = plain.min_by_key(|tax| tax.id.0 != STANDARD);
         like.map_or(!matches!(patch.currency.code(), "USD" | "CAD"), |tax| {
             tax.included
         })
