@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use egui::{Context, Ui, ViewportBuilder, ViewportId, ViewportInfo};
 use egui_system_font_provider::SystemFontProvider;
+#[cfg(feature = "accessibility")]
 use egui_winit::accesskit_winit;
 use egui_winit::winit::event::WindowEvent;
 use egui_winit::winit::event_loop::{ActiveEventLoop, EventLoopProxy};
@@ -19,9 +20,11 @@ use crate::{WindowError, theme};
 /// What wakes the event loop from another thread.
 pub(crate) enum Wake {
     Repaint,
+    #[cfg(feature = "accessibility")]
     ScreenReader(accesskit_winit::Event),
 }
 
+#[cfg(feature = "accessibility")]
 impl From<accesskit_winit::Event> for Wake {
     fn from(event: accesskit_winit::Event) -> Wake {
         Wake::ScreenReader(event)
@@ -42,6 +45,7 @@ pub(crate) struct Screen {
 }
 
 impl Screen {
+    #[cfg_attr(not(feature = "accessibility"), expect(unused_variables))]
     pub fn open(
         events: &ActiveEventLoop,
         waker: &EventLoopProxy<Wake>,
@@ -55,8 +59,10 @@ impl Screen {
         let window = egui_winit::create_window(&context, events, &viewport.with_visible(false));
         let window = Rc::new(window.map_err(WindowError::failed)?);
         let scale = Some(window.scale_factor() as f32);
+        #[cfg_attr(not(feature = "accessibility"), expect(unused_mut))]
         let mut input =
             egui_winit::State::new(context.clone(), ViewportId::ROOT, events, scale, None, None);
+        #[cfg(feature = "accessibility")]
         input.init_accesskit(events, &window, waker.clone());
         let display = softbuffer::Context::new(window.clone()).map_err(WindowError::failed)?;
         let surface = Surface::new(&display, window.clone()).map_err(WindowError::failed)?;
@@ -80,6 +86,7 @@ impl Screen {
         }
     }
 
+    #[cfg(feature = "accessibility")]
     pub fn take_from_reader(&mut self, event: accesskit_winit::WindowEvent) {
         use accesskit_winit::WindowEvent as Reader;
         match event {

@@ -135,11 +135,13 @@ impl ApplicationHandler<Wake> for App<'_> {
         }
     }
 
+    #[cfg_attr(not(feature = "accessibility"), expect(unused_variables))]
     fn user_event(&mut self, _: &ActiveEventLoop, wake: Wake) {
         let Some(Workplace { cashier, .. }) = &mut self.workplace else {
             return;
         };
         cashier.due = Some(Instant::now());
+        #[cfg(feature = "accessibility")]
         if let Wake::ScreenReader(event) = wake
             && event.window_id == cashier.window.id()
         {
