@@ -1,0 +1,35 @@
+# A fresh seed can expose a bug that has nothing to do with the commit under test, so the gate runs fixed
+# seeds and this workflow searches for new failures.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  fresh-seeds:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo run --release -p simulations -- sweep --scenario all --twice --seeds fresh --within 60min
+
+  injected-bugs:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo run --release -p simulations --features failpoints -- mutants
+
+  # The gate checks links between files. This job also checks links to other sites.
+  links:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: lycheeverse/lychee-action@v2
+        with:
+          args: --exclude-loopback --exclude example.com './**/*.md'
